@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { observeValue } from "../../src/cluster/observation/query-node.ts";
-import { clusterTag } from "../../src/core/cluster/cluster.ts";
-import { listGroupLabels } from "../steps/machines/labels.ts";
+import { clusterTag, type Labelled } from "../../src/core/cluster/cluster.ts";
+import { listGroupLabels, listOwnMachines } from "../steps/machines/labels.ts";
 import { sha256 } from "../../src/core/util/hash.ts";
 import { playbook, runInParallel, type HelpfulResult, type PlanContext } from "../../src/core/run/playbook.ts";
 import { storageBillingHint } from "../../src/core/cluster/object-storage.ts";
@@ -12,11 +12,15 @@ import { joinSentences } from "../steps/join-text.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { requireUnlocked } from "../steps/machines/require-unlocked.ts";
 
+/** A cluster may have machines although its blueprint is gone. */
+const loadLabelled = async ({ clusters }: Services, name: string): Promise<Labelled> =>
+  (await clusters.blueprint(name)) ?? { name };
+
 /** Machines that carry the cluster's tag at Linode, split by whether the inventory has them. */
 async function findMachines(context: PlanContext, name: string) {
   const inventory = await context.services.clusters.inventory(name);
   const known = new Map(Object.entries(inventory?.nodes ?? {}).map(([node, { linodeId }]) => [linodeId, node]));
-  const tagged = await context.services.cloud.listNodes(clusterTag(name), context);
+  const tagged = await listOwnMachines(context.services.cloud, await loadLabelled(context.services, name), context);
   return {
     ours: tagged
       .filter(({ id }) => known.has(id))
@@ -109,7 +113,7 @@ export const destroy = playbook({
     const cleanup = { name: "forget", title: "Check for leftovers", value: z.array(z.string()) };
     const left = await run.step(cleanup, async (context) => {
       await deleteGroups(context, name, ours);
-      const found = await cloud.listNodes(clusterTag(name), context);
+      const found = await listOwnMachines(cloud, await loadLabelled(run.services, name), context);
       const inventory = await clusters.inventory(name);
       await rememberAddress(run.services, name, inventory?.publicAddress?.address);
       if (inventory !== undefined) {
@@ -127,8 +131,8 @@ export const destroy = playbook({
 
 /** Linode deletes no placement group that has members. One with machines of others stays, and costs nothing. */
 async function deleteGroups(context: PlanContext, name: string, deleted: readonly { readonly id: number }[]) {
-  const { cloud, clusters } = context.services;
-  const labels = listGroupLabels((await clusters.blueprint(name)) ?? { name });
+  const { cloud } = context.services;
+  const labels = listGroupLabels(await loadLabelled(context.services, name));
   for (const { label, members } of await cloud.listPlacementGroups(`${name}-`, context)) {
     const isOurs = labels.includes(label);
     const isEmpty = members.every((member) => deleted.some(({ id }) => id === member));
@@ -138,7 +142,7 @@ async function deleteGroups(context: PlanContext, name: string, deleted: readonl
 
 /** Names all that is left and costs money. Buckets stay also where backups were switched off. */
 async function describeEnd(
-  { vault }: Services,
+  { vault, clusters }: Services,
   name: string,
   left: readonly string[],
   deleted: readonly Machine[],
@@ -150,6 +154,10 @@ async function describeEnd(
   if (left.length > 0) {
     const verdict = `${name} is deleted, except for machines that were not in its inventory. They carry the tag ${clusterTag(name)} and still cost money: ${left.join(", ")}. Delete them in Cloud Manager if nobody needs them.${kept}`;
     return { ok: false, verdict, next: [{ command: `/cluster destroy ${name}`, label: "Check again" }] };
+  }
+  if ((await clusters.generations.list(name)).length > 0) {
+    const verdict = `${name} is deleted. Its retired machines are kept, and still cost money.${kept}`;
+    return { ok: true, verdict, next: [{ command: `/cluster delete-retired ${name}`, label: "Delete them, too" }] };
   }
   if (kept === "") return { ok: true, verdict: `${name} is deleted. No machine is left, and no more costs arise.` };
   const restore = { command: `/cluster restore ${name}`, label: "Restore it from its backups" };

@@ -4,6 +4,7 @@ import { pairRoles, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { OpsError, toFailure } from "../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { playbook, type HelpfulResult, type Run } from "../../src/core/run/playbook.ts";
+import { drillRegion, planRegionDrill } from "../region/steps/drill-region.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
@@ -12,21 +13,29 @@ import { findOriginalActives, OriginalActives, listMoves, planDrill } from "./st
 import { createDrillResult } from "./steps/drill-result.ts";
 import { readDrillState, verifyRestored } from "./steps/drill-state.ts";
 
+const input = clusterInput.extend({
+  mode: z
+    .enum(["hard", "region"])
+    .optional()
+    .describe("hard cuts the power of each active node instead of moving its role; region rehearses /failover region"),
+});
+
 /** Proves that each pair can fail over: moves its role to the standby and back, and measures what users notice. */
 export const clusterDrill = playbook({
   name: drillPlaybook,
   summary: "Fail each pair over and back, and measure what users notice",
   access: "operator",
-  input: clusterInput.extend({
-    mode: z.enum(["hard"]).optional().describe("hard cuts the power of each active node instead of moving its role"),
-  }),
+  input,
   risk: "outage",
+  isApart: (given) => input.safeParse(given).data?.mode === "region",
 
   async plan(context, { cluster, mode }) {
+    if (mode === "region") return planRegionDrill(context, cluster);
     return planDrill(context, await loadCluster(context.services, cluster), mode === "hard");
   },
 
   async run(run, { cluster, mode }) {
+    if (mode === "region") return drillRegion(run, cluster);
     return runDrill(run, await loadCluster(run.services, cluster), mode === "hard");
   },
 });

@@ -62,6 +62,11 @@ async function planRekey(context: PlanContext, cluster: Cluster): Promise<PlanDe
       await describePendingEdits(context.services, cluster, cluster.blueprint),
     ),
     explanation: [describeUnrotated(cluster)],
+    ...((await context.services.clusters.generations.list(name)).length > 0 && {
+      warnings: [
+        `Nonet can no longer log in to the retired machines afterwards: run /cluster export-retired ${name} first.`,
+      ],
+    }),
     ...addOutage(rollout, "Sites stay up, and old backups still open. The old keys and passwords stop working."),
     changes: rollout.changes,
   };

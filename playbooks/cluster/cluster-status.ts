@@ -36,6 +36,7 @@ export const status = playbook({
       ...health.locks,
       ...describeBookings(health.booked),
       ...health.backups,
+      ...health.generations,
       ...summarizeMissingSafeguards(health.missing).map((line) => `${line} nonet doctor says what to do.`),
     ];
     if (health.failovers !== undefined) text.push(health.failovers.sentence);

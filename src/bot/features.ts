@@ -5,7 +5,17 @@ import { backups } from "../background/backups/feature.ts";
 import { availability } from "../background/availability/feature.ts";
 import { hosting } from "../background/hosting/feature.ts";
 import { nights } from "../background/nights/feature.ts";
+import { retirement } from "../background/region/feature.ts";
 import type { Feature } from "../background/feature.ts";
 
 /** Each may use those before it. */
-export const features: readonly Feature[] = [drift, hosting, availability, capacity, backups, nights, comparison];
+export const features: readonly Feature[] = [
+  drift,
+  hosting,
+  availability,
+  capacity,
+  backups,
+  nights,
+  comparison,
+  retirement,
+];

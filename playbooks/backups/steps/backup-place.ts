@@ -6,6 +6,7 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { StorageKey, StorageRegion } from "../../../src/core/cluster/object-storage.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { cityOf, countryOf } from "../../steps/machines/choose-regions.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
 
 /** A bucket that the user provides. */
@@ -85,11 +86,6 @@ export function chooseRegion(offered: readonly StorageRegion[], { regions }: Pic
   if (found === undefined) throw noStorageError(regions.admin, offered);
   return found;
 }
-
-/** us-iad-2 is in the same city as us-iad. */
-const cityOf = (region: string) => region.replace(/-\d+$/, "");
-
-const countryOf = (region: string) => region.split("-")[0];
 
 /** Refuses a new destination, because the earlier backups and their passwords would be forgotten. */
 function refuseMove(name: string, idle: IdleBackups | null, wanted: string): void {

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { formatDateTime, joinWithAnd } from "../../../src/core/util/format.ts";
 import { dayMs } from "../../../src/core/util/time-units.ts";
-import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
 import { listServedSites, type ServedSite } from "../../../src/core/settings/served-site.ts";
 import { flagFile, flagNames } from "../../../src/features/hosting/traffic/ops/flag-files.ts";
@@ -22,6 +22,13 @@ const page = `<!doctype html>
 <p>This site is being restored.</p>
 </main>
 `;
+
+/** The end of a pause that begins at `now`, in milliseconds, and lasts until a person ends it. In seconds since 1970. */
+export const untilResumed = (now: number): number => Math.ceil(now / 1000) + pauseSeconds;
+
+/** The flag that pauses the site with this key while it is restored. `until` is in seconds since 1970; 0 ends the pause. */
+export const pauseItem = (key: string, until: number): DesiredItem =>
+  desiredItem(flagFile, { name: flagNames.pause(key), content: page, until });
 
 export interface PausedSites {
   readonly sites: readonly ServedSite[];
@@ -43,11 +50,11 @@ export async function pauseFailedSites(
   if (sites.length === 0) return { sites, missed: "" };
 
   const until = await run.step({ name: "pause end", title: "Set the end of the pause", value: z.int() }, () => {
-    const value = Math.ceil(run.services.clock.now() / 1000) + pauseSeconds;
+    const value = untilResumed(run.services.clock.now());
     return Promise.resolve({ sentence: `${formatDateTime(value * 1000)}, unless it is ended before.`, value });
   });
 
-  const flags = sites.map(({ key }) => desiredItem(flagFile, { name: flagNames.pause(key), content: page, until }));
+  const flags = sites.map(({ key }) => pauseItem(key, until));
   const missed = await setFlags(run, cluster, `Pause ${joinWithAnd(sites.map(({ name }) => name))}`, flags);
   return { sites, missed };
 }

@@ -1,7 +1,9 @@
+import { chooseRegions, describeSharedRegion } from "../../steps/machines/choose-regions.ts";
+import { listOwnMachines } from "../../steps/machines/labels.ts";
 import { backupKinds, type BackupAccess } from "../../../src/core/cluster/backup-access.ts";
 import type { CloudContext, CloudNode } from "../../../src/core/cluster/cloud.ts";
 import { unknownNodeChange } from "../../steps/rollout/plan-rollout.ts";
-import { clusterTag, plannedNodes, withRegions, type Blueprint } from "../../../src/core/cluster/cluster.ts";
+import { nodeLabel, plannedNodes, type Blueprint, type ClusterName } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { findMoment } from "../../../src/core/util/moment.ts";
 import { badTime, readSaidMoment } from "../../../src/core/command/said-moment.ts";
@@ -19,8 +21,8 @@ import { requireBackupAccess } from "./read-backups.ts";
 import { docsPath } from "../../../src/core/command/command-line.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";
 
-interface RestoreRequest {
-  readonly cluster: string;
+export interface RestoreRequest {
+  readonly cluster: ClusterName;
   readonly region?: string | undefined;
   readonly time?: string | undefined;
 }
@@ -56,15 +58,14 @@ export async function planRestore(
   const access = await requireBackupAccess(services, name);
   const moment = time === undefined ? null : parseRestoreTime(time, services.clock.now());
 
-  const machines = await services.cloud.listNodes(clusterTag(name), context);
-  const blueprint = region === undefined ? stored : withRegions(stored, { ...stored.regions, cluster: region });
-  checkMachines(blueprint, access, machines);
-  const isTimeFixed = machines.length > 0 && access.restoring?.isRefused !== true;
+  const machines = await listOwnMachines(services.cloud, stored, context);
+  const blueprint = await placeRestore(context, stored, access, region);
+  const isUnfinished = access.restoring !== undefined || (await awaitsRestore(services, name));
+  checkMachines(blueprint, access, machines, isUnfinished);
+  const isTimeFixed = machines.length > 0 && access.restoring !== undefined && access.restoring.isRefused !== true;
   if (isTimeFixed && moment !== null && access.restoring?.moment !== moment) throw otherTimeError(name);
 
-  const prices = await checkAvailability(context, blueprint);
-  const creates = missingMachines(blueprint, new Set(machines.map(({ label }) => label)), prices);
-  const warnings = await checkCreation(context, blueprint, creates, prices);
+  const planned = await planRestoredMachines(context, blueprint);
   const newest = await describeNewestBackups(services, access, context);
 
   const { regions } = blueprint;
@@ -72,19 +73,45 @@ export async function planRestore(
     regions.cluster === stored.regions.cluster ? "" : ` in ${regions.cluster}, with admin1 in ${regions.admin}`;
   const state =
     moment === null ? "with all sites from its backups" : `with all sites as they were at ${formatUnixSeconds(moment)}`;
-  const what = access.restoring === undefined ? "Rebuilds" : "Continues rebuilding";
+  const what = isUnfinished ? "Continues rebuilding" : "Rebuilds";
   return {
+    ...planned,
     summary: joinSentences(
       `${what} ${name}${where}, ${state}. ${newest} Later writes are lost.`,
       moment === null ? "" : gapWarning,
-      describeUnknownPrices(blueprint, prices),
     ),
-    creates,
     input: {
       cluster: name,
       ...(region !== undefined && { region }),
       ...(moment !== null && { time: formatUnixSeconds(moment) }),
     },
+    warnings: [...planned.warnings, ...describeSharedRegion(blueprint, access.region)],
+    impact: "What was written after the chosen backups is not restored.",
+  };
+}
+
+/** Returns the blueprint in the regions that a restore builds in: its own, unless another one is wanted. */
+export const placeRestore = (
+  context: PlanContext,
+  blueprint: Blueprint,
+  access: BackupAccess,
+  region: string | undefined,
+): Promise<Blueprint> => chooseRegions(context, blueprint, access.region, region ?? blueprint.regions.cluster);
+
+/** Whether a region failover has retired the old machines of a cluster, and has not loaded their data into the new ones. */
+export async function awaitsRestore({ clusters }: Services, name: string): Promise<boolean> {
+  const generations = await clusters.generations.list(name);
+  return generations.some(({ state, recoveryPoint }) => state === "retired" && recoveryPoint === undefined);
+}
+
+/** The part of a plan that creates the missing machines of a blueprint, and fills all from the backups. */
+export async function planRestoredMachines(context: PlanContext, blueprint: Blueprint) {
+  const { cloud } = context.services;
+  const machines = await listOwnMachines(cloud, blueprint, context);
+  const prices = await checkAvailability(context, blueprint);
+  const creates = missingMachines(blueprint, new Set(machines.map(({ label }) => label)), prices);
+  return {
+    creates,
     // Listed even if all machines already exist.
     changes: [
       planDataChange("db1", "databases of all sites"),
@@ -93,10 +120,9 @@ export async function planRestore(
         .filter((node) => creates.every((created) => created.node !== node.name))
         .map((node) => ({ ...unknownNodeChange(node, "created by this restore"), disruption: "outage" as const })),
     ],
-    warnings,
-    explanation: listSentences(creates.length > 0 && firstUpdatesNote),
-    impact: "What was written after the chosen backups is not restored.",
-    monthlyUsd: monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd),
+    warnings: await checkCreation(context, blueprint, creates, prices),
+    explanation: listSentences(describeUnknownPrices(blueprint, prices), creates.length > 0 && firstUpdatesNote),
+    monthlyUsd: monthlyTotal(blueprint, prices, cloud.extraIpv4MonthlyUsd),
     usualSeconds,
   };
 }
@@ -120,17 +146,19 @@ const otherTimeError = (name: string): OpsError =>
  * @throws OpsError `cluster_exists`
  */
 function checkMachines(
-  { name, regions }: Blueprint,
+  blueprint: Blueprint,
   { restoring }: BackupAccess,
   machines: readonly CloudNode[],
+  isUnfinished: boolean,
 ): void {
   if (machines.length === 0) return;
 
+  const { name, regions } = blueprint;
   const isInPlannedRegions = machines.every(({ region }) => Object.values(regions).includes(region));
-  const isOwn = restoring !== undefined && isInPlannedRegions;
-  const exists = (node: string) => machines.some(({ label }) => label === `${name}-${node}`);
+  const exists = (node: string) => machines.some(({ label }) => label === nodeLabel(blueprint, node));
   const hasAllDataNodes = ["db1", "db2", "nfs1", "nfs2"].every(exists);
-  if (isOwn && (restoring.until === null || hasAllDataNodes)) return;
+  const isEmpty = (restoring?.until ?? null) === null;
+  if (isUnfinished && isInPlannedRegions && (isEmpty || hasAllDataNodes)) return;
 
   const existing = joinWithAnd(machines.map(({ label, region }) => `${label} (${region})`));
   throw new OpsError({
@@ -138,7 +166,7 @@ function checkMachines(
     message: `${name} still has machines at Linode: ${existing}.`,
     state: "Nothing was changed, because a restore would overwrite their data.",
     hint:
-      `/cluster build ${name} repairs them. ` +
+      `/cluster build ${name} repairs them, and /failover region ${name} moves the sites elsewhere and keeps them. ` +
       `If their data is no longer needed, delete them with /cluster destroy ${name}, then restore the cluster.`,
   });
 }
@@ -147,7 +175,7 @@ function checkMachines(
  * Dates the newest backups by the objects in the buckets.
  * @throws OpsError `no_backups` if there are none
  */
-async function describeNewestBackups(
+export async function describeNewestBackups(
   { cloud }: Services,
   access: BackupAccess,
   context: CloudContext,

@@ -1,3 +1,4 @@
+import { useNewStorageKey } from "../../../src/core/cluster/new-storage-key.ts";
 import { z } from "zod";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
@@ -57,7 +58,28 @@ async function removeOldPassword(run: Run, cluster: Cluster): Promise<void> {
   });
 }
 
-function revokeOldKeys(run: Run, name: string): Promise<void> {
+/**
+ * Gives the buckets new keys for new machines, and waits until they work. The old keys stay valid until `revokeOldKeys`. The backup
+ * password stays: removing the old one needs a lock on the repository, which a node that has lost its power may hold.
+ */
+export function addBucketKeys(run: Run, name: string): Promise<void> {
+  const { vault, cloud, clock } = run.services;
+  return run.step({ name: "bucket keys", title: "Create new bucket keys" }, async (context) => {
+    const access = await vault.backups.read(name);
+    if (access === null || access.region === null) return { sentence: "Your own bucket keeps its key." };
+
+    const buckets = await createBucketKeys(context, access.region, bucketNames(access));
+    for (const key of Object.values(buckets)) {
+      const storage = await cloud.openObjectStorage(access.endpoint, key);
+      await useNewStorageKey(clock, context, () => Array.fromAsync(storage.listVersions(key.bucket, "keys/", context)));
+    }
+    await vault.backups.save(name, { ...access, buckets });
+    return { sentence: "Only the new machines get them.", changed: 1 };
+  });
+}
+
+/** Revokes all keys of the buckets but the current ones. */
+export function revokeOldKeys(run: Run, name: string): Promise<void> {
   return run.step({ name: "old backup keys", title: "Revoke the old bucket keys" }, async (context) => {
     const access = await run.services.vault.backups.read(name);
     if (access === null || access.region === null)

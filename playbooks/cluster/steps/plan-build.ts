@@ -44,6 +44,7 @@ import {
   planResizes,
 } from "../../steps/machines/plan-resize.ts";
 import { listMachines } from "../../steps/storage/storage-disk.ts";
+import { awaitsRestore } from "../../backups/steps/plan-restore.ts";
 import { planConfiguredBackups } from "../../backups/steps/switch-on-backups.ts";
 import { isOlder } from "../../node/steps/upgrade-system.ts";
 import { checkRecreatable } from "../../steps/pair/sync-record.ts";
@@ -153,13 +154,14 @@ function describeFirstCost(monthlyUsd: number | null, storageUsd: number): strin
 }
 
 /** A build would serve empty sites. @throws OpsError `restore_unfinished` */
-async function refuseDuringRestore({ vault }: Services, name: string): Promise<void> {
-  if ((await vault.backups.read(name))?.restoring?.until !== null) return;
+async function refuseDuringRestore(services: Services, name: string): Promise<void> {
+  const isEmpty = (await services.vault.backups.read(name))?.restoring?.until === null;
+  if (!isEmpty && !(await awaitsRestore(services, name))) return;
   throw new OpsError({
     code: "restore_unfinished",
     message: `${name} is being restored from its backups, and its data is not loaded yet.`,
     state: "Nothing was changed.",
-    hint: `/cluster restore ${name} continues the restore. To start from scratch, run /cluster destroy ${name} first.`,
+    hint: `/cluster restore ${name} continues the restore. To start from scratch, run /cluster destroy ${name} first, and /cluster delete-retired ${name} if it has retired machines.`,
   });
 }
 
@@ -172,7 +174,7 @@ function refuseOtherRegions(blueprint: Blueprint, existing: readonly CloudNode[]
     const way =
       role === "admin"
         ? `delete ${nodeLabel(blueprint, name)} at Linode first`
-        : `build a second cluster there, and move each site by /site export and /site import`;
+        : `run /failover region ${blueprint.name} ${want}`;
     throw fixedSettingError(blueprint.name, { ...edit, way });
   }
 }

@@ -37,6 +37,7 @@ import {
 } from "../../../src/cluster/health/drills/failover-proofs.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { describeGenerations } from "../../region/steps/describe-generations.ts";
 import { Bookings, readBookings } from "./read-bookings.ts";
 import { Safeguard } from "../../../src/core/settings/safeguards.ts";
 import { readMissingSafeguards } from "./missing-safeguards.ts";
@@ -52,6 +53,8 @@ export const Health = z.object({
   next: z.array(SuggestedCommand).readonly().exactOptional(),
   /** A line about backups; none where there is nothing to say. */
   backups: z.array(z.string()).default([]),
+  /** A line for each generation of machines beside the cluster. */
+  generations: z.array(z.string()).default([]),
   missing: z.array(Safeguard).default([]),
   /** For people: whether the site is up, the cause, and what it risks. */
   incident: z.string().exactOptional(),
@@ -69,7 +72,7 @@ export type Health = z.infer<typeof Health>;
 export async function readHealth(context: PlanContext, cluster: Cluster): Promise<{ sentence: string; value: Health }> {
   const { services } = context;
   const { name } = cluster.blueprint;
-  const [observation, backups, proofs, booked, missing] = await Promise.all([
+  const [observation, backups, proofs, booked, missing, generations] = await Promise.all([
     observeWithSites(context, cluster, ({ role }) => ({
       disks: fileSystems,
       leftOut,
@@ -80,6 +83,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     findFailoverProofs(services.runResults, name),
     readBookings(services, name),
     readMissingSafeguards(services, name),
+    describeGenerations(context, name),
   ]);
   const rows = [
     ...clusterConsistency(observation),
@@ -114,6 +118,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
       .map(({ title }) => title),
     drained: listDrained(cluster).map((node) => node.name),
     backups: backups.known ? backups.value : [],
+    generations,
     missing: missing.map((safeguard) => safeguard.name),
     failovers: { proofs, sentence: describeFailoverProofs(proofs, now) },
   };

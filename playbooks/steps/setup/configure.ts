@@ -50,15 +50,22 @@ type Lane = Promise<unknown>;
  * pair wait for each other, and the content of the web servers waits for database and storage. Nodes that serve are
  * changed one at a time, in the same order as in every rollout. A node without differences is only read, once.
  */
-export async function configure(run: Run, cluster: Cluster, options: ConfigureOptions = {}): Promise<Totals> {
-  const work = { ...startWork(run, cluster), ...options };
+export const configure = (run: Run, cluster: Cluster, options: ConfigureOptions = {}): Promise<Totals> =>
+  configureAll({ ...startWork(run, cluster), ...options }, true);
+
+/** Sets up the nodes of a cluster that has no visitors, up to where `configure` would fill it: web servers get no content. */
+export const configureEmpty = (run: Run, cluster: Cluster): Promise<Totals> =>
+  configureAll({ ...startWork(run, cluster), fill: () => Promise.resolve() }, false);
+
+async function configureAll(work: Work, hasContent: boolean): Promise<Totals> {
+  const { run, cluster } = work;
   const admin = buildServers(work, "admin", []);
   const nfs = buildPair(work, "nfs", [admin]);
   const db = buildPair(work, "db", [admin, nfs]);
   const haveBackends = Promise.allSettled([nfs, db]).then(async (ends) => {
     const haveAll = ends.every(({ status }) => status === "fulfilled");
-    if (haveAll) await options.fill?.();
-    return haveAll;
+    if (haveAll) await work.fill?.();
+    return haveAll && hasContent;
   });
   const web = buildServers(work, "web", [admin, nfs, db], haveBackends);
   const lb = buildPair(work, "lb", [admin, nfs, db, web]);

@@ -121,6 +121,7 @@ const byKind: Readonly<Record<AlertKind, Row>> = {
   "variables differ": ["the databases differ in settings", "the databases are set alike", "measured"],
   "tables keyless": ["a table has no primary key", "all large tables have keys", "none"],
   "tables ids": ["a table is running out of ids", "all tables have enough ids", "measured"],
+  "retired writes": ["old machines have writes to export", "no old write is left to export", "none"],
   "comparison differs": ["the two databases have different data", "no table differs any more", "measured"],
   "comparison incomplete": ["some tables could not be compared", "all tables were compared", "none"],
   "root key": ["an unknown key has root on {node}", "{node} has only known keys", "measured"],

@@ -64,6 +64,8 @@ const forCluster: Readonly<Record<string, Describe>> = {
   blueprint: (change, { key }) => `Save the new ${change.field} of the ${key} nodes: ${formatChange(change)}`,
   site: (change, { key }) => describeSiteChange(change, key),
   gate: (change, { key }) => describeGate(change, key),
+  region: ({ field, have, want }, { key }) => `Move ${key} from ${have} to ${want}, ${field}`,
+  generation: (_change, { key }) => `Delete the placement groups ${key}-*, and forget these machines`,
   data: (_change, { key }) => `Restore the ${key} from the backups`,
   backups: (change, { key }) =>
     change.field === "state" ? `Bring back the backups of ${key} ${change.want}` : describeBackupPlace(change, key),

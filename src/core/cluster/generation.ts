@@ -24,8 +24,12 @@ export const Generation = z.object({
   inventory: Inventory,
   /** Whether it was closed for writes before its last backup, so that it has nothing that its successor lacks. */
   isFullyBackedUp: z.boolean().optional(),
+  /** The ends of the pauses that people had set, in seconds since 1970, by the key of their site. Its successor keeps them. */
+  pauses: z.record(z.string(), z.int()).optional(),
   /** What its successor has restored; missing until then. */
   recoveryPoint: RecoveryPoint.optional(),
+  /** Id of the restore that has done so. */
+  restoredBy: z.string().optional(),
   /** Where the export of what it wrote after that is; missing until one is complete. */
   exportedTo: z.string().optional(),
 });
@@ -39,3 +43,7 @@ export function joinRetired({ blueprint, inventory }: Generation): Cluster | und
   const cluster = joinInventory(blueprint, inventory);
   return cluster && { ...cluster, nodes: cluster.nodes.map((node) => ({ ...node, isRetired: true })) };
 }
+
+/** Whether a generation may have the only copy of some writes. */
+export const hasUnexportedWrites = ({ state, isFullyBackedUp, exportedTo }: Generation): boolean =>
+  state === "retired" && isFullyBackedUp !== true && exportedTo === undefined;

@@ -109,6 +109,7 @@ const kinds = {
   "variables differ": { key: "variables differ", scope: "symptom", role: "db" },
   "tables keyless": { key: "tables keyless", scope: "finding" },
   "tables ids": { key: "tables ids", scope: "finding" },
+  "retired writes": { key: "retired writes", scope: "finding" },
   "comparison differs": { key: "comparison differs", scope: "finding" },
   "comparison incomplete": { key: "comparison incomplete", scope: "finding" },
   "root key": { key: "root-key {node}", scope: "finding" },

@@ -33,7 +33,7 @@ export interface Playbook<I extends object = object> {
   /** Whether it goes before others that are queued, also while a person has locked the cluster. */
   readonly isUrgent?: boolean;
   /** Whether it leaves the nodes of the cluster as they are: it waits for no run that changes them, and none waits for it. */
-  readonly isApart?: boolean;
+  readonly isApart?: boolean | ((input: Json) => boolean);
   /** Set for playbooks of extensions: their plans need not name all that they change. */
   readonly isExtension?: boolean;
   /**
@@ -261,3 +261,7 @@ export async function runInSequence<N extends { readonly name: string }, T>(
   }
   return done;
 }
+
+/** Whether a run with this input leaves the nodes of its cluster as they are. */
+export const isApartRun = ({ isApart = false }: Pick<Playbook, "isApart">, input: Json): boolean =>
+  typeof isApart === "function" ? isApart(input) : isApart;

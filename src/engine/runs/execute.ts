@@ -9,7 +9,7 @@ import { sha256 } from "../../core/util/hash.ts";
 import type { Json } from "../../core/util/json.ts";
 import { isEmptyPlan, planHash, Plan } from "../../core/run/plan.ts";
 import { listRealDifferences } from "../../core/run/plan-after-update.ts";
-import type { Playbook, Result } from "../../core/run/playbook.ts";
+import { isApartRun, type Playbook, type Result } from "../../core/run/playbook.ts";
 import type { RunGuard } from "../../core/run/run-guard.ts";
 import type { DurableRun } from "./run.ts";
 import { isUnavailable } from "../../store/sql/store.ts";
@@ -78,7 +78,8 @@ async function runGuarded(
 ): Promise<Result> {
   const { run, record, guards, halted } = execution;
   const { cluster } = record;
-  if (cluster === null || playbook.risk === "read" || playbook.isApart === true) return playbook.run(run, input);
+  if (cluster === null || playbook.risk === "read" || isApartRun(playbook, record.input))
+    return playbook.run(run, input);
 
   const context = { services: run.services, signal: halted };
   for (const guard of guards) await guard.begin(context, cluster, record.id, plan);

@@ -3,6 +3,7 @@ import { qualifyName } from "../../core/command/built-in-names.ts";
 import type { Started, CancelTiming } from "../../core/run/bot-engine.ts";
 import { sha256 } from "../../core/util/hash.ts";
 import { canonicalJson, type Json } from "../../core/util/json.ts";
+import { isApartRun } from "../../core/run/playbook.ts";
 import type { Playbook } from "../../core/run/playbook.ts";
 import type { RunOrigin, TypicalDurations } from "../../core/run/run-events.ts";
 import type { ChannelRef } from "../../core/run/notifier.ts";
@@ -51,7 +52,7 @@ export class Runs {
     order: Pick<Playbook, "isUrgent" | "isApart">,
   ): Started {
     if (request.risk === "read") return this.#admitRead(request, channelRefs);
-    const queue = queueKeyOf(request.cluster, order.isApart ?? false);
+    const queue = queueKeyOf(request.cluster, isApartRun(order, request.input));
     const { store, queues, release } = this.#options;
     const findSame = (sql: Sql) =>
       sql.get(

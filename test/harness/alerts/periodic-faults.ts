@@ -1,3 +1,4 @@
+import { offerExport } from "../../../src/background/region/export-check.ts";
 import { comparisonCheck } from "../../../src/background/comparison/comparison-check.ts";
 import type { CheckResult } from "../../../src/cluster/observation/alert.ts";
 import { checkApiTokens } from "../../../src/cluster/health/alerts/api-tokens.ts";
@@ -206,6 +207,7 @@ export const periodicFaults = {
   "tables ids": report(checkTables(name, [know([{ ...table, idsLeft: 4000 }])])),
   "comparison differs": setComparison({ different: [{ ...compared, verdict: "rows" }] }),
   "comparison incomplete": setComparison({ uncompared: [{ ...compared, verdict: "busy" }] }),
+  "retired writes": report({ alerts: [offerExport(name, "us-ord")] }),
   "root key": report(checkRootKeys("web1", know([{ key: web1.hostKey ?? "", comment: "dave@laptop" }]), [], blueprint)),
 
   room: report(

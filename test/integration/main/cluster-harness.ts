@@ -147,6 +147,7 @@ export async function openClusterHarness(
       ...state.clusters,
       blueprint: (name: string) => clusters().blueprint(name),
       inventory: (name: string) => clusters().inventory(name),
+      generations: { ...state.clusters.generations, list: (name: string) => clusters().generations.list(name) },
     };
     const own = { ...state, clusters: now };
     const { connect, ...rest } = (nodes ??= await environment.access(own, current, onRoundTrip, cloud));

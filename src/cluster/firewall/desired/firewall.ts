@@ -49,6 +49,7 @@ function table(family: Cidr["family"], cluster: Cluster, node: Node, flows: read
     ...(family === "v6" && node.role === "lb" ? noRouter : []),
     ...(family === "v4" && node.role === "lb" ? listDrains(cluster) : []),
     ...metadataAddresses[family].map((address) => rootOnly(family, address)),
+    ...(node.role === "web" && cluster.blueprint.isSealed === true ? sealSites(family) : []),
     "COMMIT",
   ].join("\n")}\n`;
 }
@@ -168,6 +169,13 @@ function rootOnly(family: Cidr["family"], address: string): string {
   const refusal = portUnreachable[family];
   return `-A OUTPUT -d ${address}/${size} -m conntrack --ctstate NEW -m owner ! --uid-owner 0${comment("metadata for root only")} -j REJECT --reject-with ${refusal}`;
 }
+
+/** Rules that let no code of sites open a connection outside the cluster. It runs as www-data (33), or as no user of the system. */
+const sealSites = (family: Cidr["family"]): string[] =>
+  ["33", "1000-4294967294"].map(
+    (users) =>
+      `-A OUTPUT -o eth0 -m conntrack --ctstate NEW -m owner --uid-owner ${users}${comment("sealed")} -j REJECT --reject-with ${portUnreachable[family]}`,
+  );
 
 function icmp6Rule(type: number, why: string): string {
   return `-A INPUT -p ipv6-icmp -m icmp6 --icmpv6-type ${type} -m comment --comment "${why}" -j ACCEPT`;

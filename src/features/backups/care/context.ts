@@ -18,7 +18,7 @@ export interface CleaningOutcome {
 }
 
 export interface MaintenanceDependencies {
-  readonly services: Pick<Services, "cloud" | "clock" | "snapshots" | "vault">;
+  readonly services: Pick<Services, "cloud" | "clock" | "clusters" | "snapshots" | "vault">;
   /** Aborted when the bot stops. */
   readonly signal: AbortSignal;
   /** Returns a fingerprint that changes with the clusters, the secrets or `nonet.yaml`. */

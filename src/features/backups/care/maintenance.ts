@@ -93,9 +93,15 @@ function runLocksTask(context: MaintenanceContext): Promise<boolean> {
 }
 
 async function backUpStoreIfDue(context: MaintenanceContext): Promise<void> {
+  const { services, cluster, access, memory } = context;
   const storeState = await context.readStoreState();
-  if (!isStoreDue(context.memory, context.services.clock.now(), storeState)) return;
-  await runTask(context, "store", () => backUpBotStore(context, storeState));
+  const { generation } = (await services.clusters.blueprint(cluster)) ?? {};
+  const era = [access.buckets.bot.keyId, generation, access.restoring?.id].join();
+  if (!isStoreDue(memory, services.clock.now(), storeState, era)) return;
+  await runTask(context, "store", async () => {
+    await backUpBotStore(context, storeState);
+    memory.storeEra = era;
+  });
 }
 
 async function runWeeklyTasks(context: MaintenanceContext): Promise<void> {

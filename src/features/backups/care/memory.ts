@@ -50,6 +50,8 @@ export const CareMemory = z.object({
   partsRead: z.int().default(0),
   /** Fingerprint of the bot's own store at its last backup. */
   storeState: z.string().default(""),
+  /** The bucket key and the generation of machines that this backup knows. */
+  storeEra: z.string().default(""),
   bytes: z.partialRecord(z.enum([...repositories, "bot"]), z.int()).default({}),
 });
 export type CareMemory = z.infer<typeof CareMemory>;

@@ -29,10 +29,14 @@ export function areLocksDue(memory: CareMemory, now: number): boolean {
   return now >= state.doneAt + dayMs && mayRetry(state, now);
 }
 
-/** The bot's own store is backed up daily, and soon after a change, but at most once an hour. */
-export function isStoreDue(memory: CareMemory, now: number, storeState: string): boolean {
+/**
+ * The bot's own store is backed up daily, and soon after a change, but at most once an hour. In a new `era` it is backed up at once,
+ * because a bot that is restored from the last copy would have a revoked key, or take retired machines for the cluster.
+ */
+export function isStoreDue(memory: CareMemory, now: number, storeState: string, era: string): boolean {
   const state = getTask(memory, "store");
-  const intervalMs = storeState === memory.storeState ? dayMs : hourMs;
+  const usualMs = storeState === memory.storeState ? dayMs : hourMs;
+  const intervalMs = era === memory.storeEra ? usualMs : 0;
   return now >= state.doneAt + intervalMs && mayRetry(state, now);
 }
 

@@ -148,7 +148,7 @@ export function backupStages(cluster: Cluster, node: Node, { backup }: Pick<Clus
 
   const tools = backupToolStages(cluster, node, backup, [kind]);
   // No jobs while a restore is incomplete: an empty database would become the newest backup.
-  if (backup.restoring?.until === null) return tools;
+  if (backup.restoring?.until === null || cluster.blueprint.isSealed === true) return tools;
 
   const timers = jobs[kind].map((job) => createTimer(job, kind));
   return [

@@ -15,8 +15,8 @@ PATH=/usr/sbin:/usr/bin:/sbin:/bin
 const everyMinute = "* * * * *";
 
 /** Cron jobs and workers of hosted sites, on web servers. */
-export function siteJobStages({ blueprint: { sites } }: Cluster): Stage[] {
-  if (sites.length === 0) return [{ name: "jobs of sites", items: [absentItem(cronFile)] }];
+export function siteJobStages({ blueprint: { sites, isSealed = false } }: Cluster): Stage[] {
+  if (sites.length === 0 || isSealed) return [{ name: "jobs of sites", items: [absentItem(cronFile)] }];
 
   // Removes the upload markers that sshd sets at an SFTP login, once they have expired.
   const expireUploadMarkers = formatCronLine(everyMinute, [locateSiteProgram("mark_uploads.sh")]);

@@ -2,7 +2,7 @@ import { Generation, generationOf } from "../../../src/core/cluster/generation.t
 import type { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
-import { withStepSuffix } from "../steps-of-node.ts";
+import { withStepSuffix } from "../../steps/steps-of-node.ts";
 
 /** The stored generation of a blueprint; `undefined` if that is the cluster, or has been deleted. */
 export async function findGeneration({ clusters }: Services, blueprint: Blueprint): Promise<Generation | undefined> {

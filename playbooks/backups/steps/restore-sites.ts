@@ -1,0 +1,287 @@
+/** The restore of all sites of a cluster, from the choice of its restore point to the result. */
+import type { Services } from "../../../src/core/run/services.ts";
+import { z } from "zod";
+import type { RestoringCluster } from "../../../src/core/cluster/backup-access.ts";
+import { nodesWith, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import { type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
+import type { SuggestedCommand } from "../../../src/core/command/action.ts";
+import { joinWithAnd, nameSome } from "../../../src/core/util/format.ts";
+import { listServedSites, type ServedSite } from "../../../src/core/settings/served-site.ts";
+import { configure } from "../../steps/setup/configure.ts";
+import { listGroupLabels, listOwnMachines } from "../../steps/machines/labels.ts";
+import { firstOf, loadAppliedCluster, loadBlueprint } from "../../steps/load-cluster.ts";
+import { formatUnixSeconds } from "./format-time.ts";
+import { awaitsRestore, parseRestoreTime, placeRestore, type RestoreRequest } from "./plan-restore.ts";
+import { requireBackupAccess } from "./read-backups.ts";
+import { restoreData } from "./restore-data.ts";
+import { pauseFailedSites, pauseItem, type PausedSites } from "./pause-failed-sites.ts";
+import { readRestoreReport, type SiteReport } from "./restore-report.ts";
+import { joinLines, joinSentences } from "../../steps/join-text.ts";
+import { stepsOfNode, withStepSuffix } from "../../steps/steps-of-node.ts";
+import { beginBackups } from "./switch-on-backups.ts";
+import { verifyCluster } from "../../steps/inspection/verify.ts";
+import { describeAnswer, isWell, visitSite } from "../../steps/web/visit-site.ts";
+import { Generation, type RecoveryPoint } from "../../../src/core/cluster/generation.ts";
+import { retireMachines } from "../../region/steps/retire.ts";
+import { setFlags } from "../../sites/steps/traffic/set-flags.ts";
+import { switchDomains } from "../../steps/balancer/domain-records.ts";
+import { revokeOldKeys } from "./rotate-backup-keys.ts";
+
+/**
+ * Loads the data into a cluster whose machines exist, serves and checks all sites, and points their domains to them. Machines that
+ * the cluster has left behind lose the backups before anything is read from those.
+ */
+export async function restoreSites(run: Run, name: string, restoring: Restoring): Promise<HelpfulResult> {
+  const cluster = await loadAppliedCluster(run.services, name);
+  const { predecessor } = restoring;
+  let { until } = restoring;
+  let point = predecessor?.recoveryPoint;
+  const fill = async () => {
+    if (until !== null) return;
+    if (predecessor !== undefined) await revokeOldKeys(run, name);
+    ({ until, recoveryPoint: point } = await restoreData(run, cluster, restoring));
+    await saveProgress(run, name, until, predecessor && { ...predecessor, recoveryPoint: point });
+  };
+  // A silent region must not keep visitors waiting.
+  const retirement = predecessor === undefined ? Promise.resolve([]) : retireMachines(run, name);
+  await run.parallel<Promise<unknown>, unknown>([configure(run, cluster, { fill }), retirement], (lane) => lane);
+
+  const nodes = {
+    databases: nodesWith(cluster, "db"),
+    storage: nodesWith(cluster, "nfs"),
+    web: firstOf(cluster, "web"),
+  };
+  const reports = await readRestoreReport(run, cluster, nodes);
+  // Paused before the domains point to the new cluster.
+  const kept = Object.entries(predecessor?.pauses ?? {});
+  if (kept.length > 0)
+    await setFlags(
+      withStepSuffix(run, " kept"),
+      cluster,
+      "Keep the pauses",
+      kept.map(([key, end]) => pauseItem(key, end)),
+    );
+  const paused = await pauseFailedSites(run, cluster, reports);
+  await beginBackups(run, cluster);
+
+  const unvisited = listServedSites(cluster.blueprint).filter(({ key }) => predecessor?.pauses?.[key] !== undefined);
+  const visits = await visitSites(run, cluster, [...paused.sites, ...unvisited]);
+  const { advice: domainAdvice } = await switchDomains(
+    run,
+    cluster,
+    restoring.formerAddress === undefined ? [] : [restoring.formerAddress],
+  );
+  const verification = await verifyCluster(run, cluster);
+  await endRestore(run, name);
+
+  const result = summarize(cluster, { until, point, reports, paused, visits, domainAdvice, verification });
+  return predecessor === undefined ? result : addRetirement(result, predecessor, await retirement);
+}
+
+/** Adds what has become of the machines that the cluster has left. @param untold labels of those that could not be retired yet */
+function addRetirement(result: HelpfulResult, predecessor: Generation, untold: readonly string[]): HelpfulResult {
+  const { name, regions } = predecessor.blueprint;
+  const isLossless = predecessor.isFullyBackedUp === true;
+  const text = joinLines(
+    result.text,
+    isLossless
+      ? `Nothing was lost: the old machines accepted no write after the last backup.`
+      : `Later writes are only on the old machines. Nonet offers their export once ${regions.cluster} answers.`,
+    untold.length > 0 && `Nonet retires ${nameSome(untold)} as soon as they answer.`,
+    `The old machines are billed until you run /cluster delete-retired ${name}.`,
+  );
+  return { ...result, text };
+}
+
+const Restoring = z.object({
+  id: z.string(),
+  moment: z.union([z.int(), z.literal("latest")]),
+  until: z.int().nullable(),
+  formerAddress: z.string().optional(),
+  /** The retired machines whose backups are restored, in a region failover. */
+  predecessor: Generation.optional(),
+});
+type Restoring = z.infer<typeof Restoring>;
+
+/** Records the restore point, so that the same command continues with it after an interruption. */
+export function beginRestore(run: Run, { cluster: name, region, time }: RestoreRequest): Promise<Restoring> {
+  const { cloud, clusters, vault } = run.services;
+  return run.step({ name: "begin", title: "Record the restore point", value: Restoring }, async (context) => {
+    const access = await requireBackupAccess(run.services, name);
+    const blueprint = await loadBlueprint(run, name);
+    const hasMachines = (await listOwnMachines(cloud, blueprint, context)).length > 0;
+    const moment = time === undefined ? "latest" : parseRestoreTime(time, 0);
+    const fresh: RestoringCluster = { id: run.id, moment, until: null };
+    // Data that an earlier restore has loaded are on the machines that a failover has just retired.
+    const isLeftBehind = access.restoring?.until !== null && (await awaitsRestore(run.services, name));
+    const begun = hasMachines && !isLeftBehind && access.restoring?.isRefused !== true ? access.restoring : undefined;
+    const restoring = begun ?? fresh;
+
+    const predecessor = await findPredecessor(run.services, name, restoring);
+    // The inventory of a restore that has machines has the new address.
+    const inventory = hasMachines ? predecessor?.inventory : await clusters.inventory(name);
+    const formerAddress = inventory?.publicAddress?.address ?? access.formerAddress;
+    await vault.backups.save(name, { ...access, restoring, formerAddress });
+    const value = { ...restoring, formerAddress, predecessor };
+    if (begun !== undefined) return { sentence: "Continuing the interrupted restore.", value };
+
+    if (!hasMachines) {
+      const { regions } = await placeRestore(context, blueprint, access, region);
+      await clusters.setRegion(name, regions.cluster, regions.admin);
+      await clusters.markApplied(await loadBlueprint(run, name));
+      // The empty placement groups of the old machines would stay in their region.
+      for (const label of listGroupLabels(blueprint)) await cloud.deletePlacementGroup(label, context);
+      // Machines with these names are new ones from now on.
+      await clusters.saveInventory({ cluster: name, nodes: {}, publicAddress: null });
+    }
+    const sentence =
+      moment === "latest"
+        ? "Restoring the latest backups."
+        : `Restoring the state before ${formatUnixSeconds(moment)}.`;
+    return { sentence, value, changed: 1 };
+  });
+}
+
+/** The newest retired generation, if this restore is the one that follows it. */
+async function findPredecessor({ clusters }: Services, name: string, { id }: RestoringCluster) {
+  const last = (await clusters.generations.list(name)).findLast(({ state }) => state === "retired");
+  return last?.recoveryPoint === undefined || last.restoredBy === id ? last : undefined;
+}
+
+/** From here on, nothing loads data into this cluster again. */
+async function saveProgress(run: Run, name: string, until: number, predecessor: Generation | undefined): Promise<void> {
+  const { clusters, vault } = run.services;
+  await run.step({ name: "loaded", title: "Mark the data as restored" }, async () => {
+    const { restoring, ...access } = await requireBackupAccess(run.services, name);
+    // First, so that no crash leaves data that count as loaded without a word of how far they reach.
+    if (predecessor !== undefined) await clusters.generations.save({ ...predecessor, restoredBy: restoring?.id });
+    if (restoring !== undefined) await vault.backups.save(name, { ...access, restoring: { ...restoring, until } });
+    return { sentence: `Restored all data up to ${formatUnixSeconds(until)}.` };
+  });
+}
+
+function endRestore(run: Run, name: string): Promise<void> {
+  return run.step({ name: "end", title: "Mark the restore as complete" }, async () => {
+    const { restoring: _restoring, formerAddress: _address, ...access } = await requireBackupAccess(run.services, name);
+    await run.services.vault.backups.save(name, access);
+    return { sentence: `${name} is in service.` };
+  });
+}
+
+interface RestoreOutcome {
+  /** Recovery point, as Unix time in seconds. */
+  readonly until: number | null;
+  /** Missing where an earlier run has loaded the data. */
+  readonly point: RecoveryPoint | undefined;
+  readonly reports: readonly SiteReport[];
+  readonly paused: PausedSites;
+  readonly visits: readonly SiteVisit[];
+  readonly domainAdvice: string;
+  readonly verification: Awaited<ReturnType<typeof verifyCluster>>;
+}
+
+function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
+  const { until, point, reports, paused, visits, domainAdvice, verification } = outcome;
+  const { name, regions } = cluster.blueprint;
+  const problems: string[] = [];
+  const next: SuggestedCommand[] = [];
+
+  const incomplete = reports.filter(({ problem }) => problem !== null).map((report) => nameSite(cluster, report));
+  if (incomplete.length > 0) {
+    problems.push(`Data of ${joinWithAnd(incomplete)} could not be restored.`);
+    next.push({ command: `/backup status ${name}`, label: "Show the restore points" });
+  }
+
+  const failing = visits.filter(({ isFine, isPaused }) => !isFine && !isPaused).map(({ site }) => site);
+  if (failing.length > 0) {
+    problems.push(`No valid response from ${failing.join(", ")}.`);
+    next.push({ command: `/site status ${name}`, label: "Visit all sites" });
+  }
+
+  problems.push(...verification.failed);
+  next.push(...verification.next);
+
+  const moment = until === null ? "an unknown moment" : formatUnixSeconds(until);
+  const which = paused.sites.length === 0 ? "its" : "its other";
+  const running = `${name} runs in ${regions.cluster} with ${which} sites as they were at ${moment}`;
+  const files =
+    point !== undefined &&
+    point.files < point.databases &&
+    `Files are as they were at ${formatUnixSeconds(point.files)}.`;
+  const text = joinLines(
+    ...reports.map((report) => describeReport(cluster, report)),
+    paused.missed,
+    files,
+    domainAdvice,
+  );
+  return {
+    ok: problems.length === 0,
+    verdict: problems.length === 0 ? `${running}. All checks passed.` : `${running}. But: ${problems.join(" ")}`,
+    table: {
+      columns: ["site", "restored to", "answer"],
+      rows: visits.map(({ site, answer }) => [
+        site,
+        paused.sites.some((one) => one.name === site) ? "not restored" : moment,
+        answer,
+      ]),
+    },
+    ...(text !== "" && { text }),
+    next,
+    data: {
+      until,
+      filesUntil: point?.files ?? null,
+      region: regions.cluster,
+      sites: visits.map(({ site, isFine }) => ({ site, ok: isFine })),
+    },
+  };
+}
+
+/** The name by which users know the site of a report. */
+const nameSite = ({ blueprint }: Cluster, report: SiteReport): string =>
+  listServedSites(blueprint).find(({ key }) => key === report.name)?.name ?? report.name;
+
+/** What is missing of a site, what state it is in, and what to do next. */
+function describeReport(cluster: Cluster, report: SiteReport): string {
+  const site = nameSite(cluster, report);
+  return joinSentences(`${site}:`, report.problem, report.problem !== null && adviseOn(cluster, report), report.note);
+}
+
+function adviseOn(cluster: Cluster, report: SiteReport): string {
+  const { name, sites } = cluster.blueprint;
+  const site = nameSite(cluster, report);
+  if (!report.affectsVisitors) return "No visitor gets this database, and the backups still have it.";
+
+  const resume = `/site resume ${name} ${site}`;
+  if (sites.some((hosted) => hosted.name === report.name)) {
+    return (
+      `The site is paused. Restore it to an earlier time with /site restore ${name} ${site} TIME replace, ` +
+      `then run ${resume}.`
+    );
+  }
+
+  const again = `Load a dump into that database, or destroy ${name} and restore it to an earlier time.`;
+  return cluster.blueprint.site.domains.length === 0 ? again : `The site is paused until you run ${resume}. ${again}`;
+}
+
+interface SiteVisit {
+  readonly site: string;
+  readonly answer: string;
+  readonly isFine: boolean;
+  readonly isPaused: boolean;
+}
+
+/** Visits each site from outside, unless it is paused. */
+export function visitSites(run: Run, cluster: Cluster, paused: readonly ServedSite[]): Promise<SiteVisit[]> {
+  const { site: single, sites: hosted } = cluster.blueprint;
+  const singleSite = { name: single.database.name, domains: single.domains, check: "/" };
+  const sites = single.domains.length === 0 ? hosted : [singleSite, ...hosted];
+
+  return run.parallel(sites, async (site) => {
+    const isPaused = paused.some(({ name }) => name === site.name);
+    if (isPaused) return { site: site.name, answer: "paused", isFine: false, isPaused };
+
+    const answer = await visitSite(stepsOfNode(run, site), cluster, site);
+    if (answer === null) return { site: site.name, answer: "unknown", isFine: false, isPaused };
+    return { site: site.name, answer: describeAnswer(answer), isFine: isWell(answer), isPaused };
+  });
+}

@@ -1,0 +1,33 @@
+import { formatPrice } from "../../../src/core/cards/plan-lines.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
+import { hasUnexportedWrites, type Generation } from "../../../src/core/cluster/generation.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { nameSome, pluralize } from "../../../src/core/util/format.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+import { listGenerationMachines, priceMachines, sumPrices } from "./generations.ts";
+import { listUntold } from "./retire.ts";
+
+const origins: Readonly<Record<Generation["state"], string>> = {
+  retired: "Retired",
+  next: "Built by a region failover that has not ended",
+  drill: "Built by a drill",
+};
+
+/** Names the machines beside a cluster with their price, a line for each generation. */
+export async function describeGenerations(context: PlanContext, name: string): Promise<string[]> {
+  const describe = async (generation: Generation) => {
+    const { state, blueprint, inventory } = generation;
+    const priced = await observeValue(context, async () =>
+      priceMachines(context, await listGenerationMachines(context, generation)),
+    );
+    const count = priced.known ? priced.value.length : Object.keys(inventory.nodes).length;
+    const price = formatPrice(priced.known ? sumPrices(priced.value) : null);
+    const untold = (await listUntold(context.services, generation)).map(({ label }) => label);
+    return joinSentences(
+      `${origins[state]}: ${pluralize(count, "machine")} for ${blueprint.regions.cluster}, price ${price}, until /cluster delete-retired ${name}.`,
+      untold.length > 0 && `Nonet has not reached ${nameSome(untold)} since.`,
+      hasUnexportedWrites(generation) && `Their last writes are not exported: /cluster export-retired ${name}.`,
+    );
+  };
+  return Promise.all((await context.services.clusters.generations.list(name)).map(describe));
+}

@@ -1,0 +1,162 @@
+/** Rehearses a region failover on sealed machines beside the live cluster, which it does not touch. */
+import { z } from "zod";
+import { Blueprint, nodesWith } from "../../../src/core/cluster/cluster.ts";
+import type { PlanDetails } from "../../../src/core/run/plan.ts";
+import type { HelpfulResult, PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { formatDuration, joinWithAnd } from "../../../src/core/util/format.ts";
+import { describeNewestBackups, planRestoredMachines } from "../../backups/steps/plan-restore.ts";
+import { restoreData } from "../../backups/steps/restore-data.ts";
+import { readRestoreReport } from "../../backups/steps/restore-report.ts";
+import { visitSites } from "../../backups/steps/restore-sites.ts";
+import { joinLines, joinSentences } from "../../steps/join-text.ts";
+import { firstOf, loadAppliedCluster } from "../../steps/load-cluster.ts";
+import { chooseRegions } from "../../steps/machines/choose-regions.ts";
+import { configure } from "../../steps/setup/configure.ts";
+import { findLastRegionDrill, type RegionDrill } from "./drill-record.ts";
+import {
+  chooseGenerationNumber,
+  createGeneration,
+  deleteGeneration,
+  listGenerationMachines,
+  priceMachines,
+  registerGeneration,
+  sealBlueprint,
+  sumPrices,
+} from "./generations.ts";
+import { inGeneration } from "./in-generation.ts";
+import { requireBackups } from "./plan-failover.ts";
+
+/** Linode charges by the hour, and reaches the monthly price after 28 days. */
+const hoursInPrice = 28 * 24;
+
+async function chooseBlueprint(context: PlanContext, name: string): Promise<Blueprint> {
+  const cluster = await loadAppliedCluster(context.services, name);
+  const backups = await requireBackups(context.services, name);
+  const { regions } = await chooseRegions(context, cluster.blueprint, backups.region);
+  return sealBlueprint(cluster, { regions, generation: await chooseGenerationNumber(context, cluster.blueprint) });
+}
+
+const listLeftovers = async ({ services }: PlanContext, name: string) =>
+  (await services.clusters.generations.list(name)).filter(({ state }) => state === "drill");
+
+export async function planRegionDrill(context: PlanContext, name: string): Promise<PlanDetails> {
+  const { services } = context;
+  const blueprint = await chooseBlueprint(context, name);
+  const newest = await describeNewestBackups(services, await requireBackups(services, name), context);
+  const { creates, warnings, explanation, usualSeconds } = await planRestoredMachines(context, blueprint);
+  const left = await Promise.all(
+    (await listLeftovers(context, name)).map((one) => listGenerationMachines(context, one)),
+  );
+  const monthlyUsd = sumPrices(creates);
+  return {
+    risk: "reversible",
+    summary: `Builds a copy of ${name} in ${blueprint.regions.cluster}, restores and visits all sites there, and deletes it. ${newest}`,
+    impact: "None. DNS stays as it is, and the copy runs no job, sends no mail and makes no backup.",
+    cost: `${monthlyUsd === null ? "an unknown amount" : `$${(monthlyUsd / hoursInPrice).toFixed(2)}`} for each hour that the drill has begun`,
+    creates,
+    deletes: await priceMachines(context, left.flat()),
+    warnings,
+    explanation,
+    usualSeconds: (await findLastRegionDrill(services, name))?.seconds ?? usualSeconds,
+  };
+}
+
+const Beginning = z.object({ blueprint: Blueprint, leftovers: z.array(Blueprint) });
+
+export async function drillRegion(run: Run, name: string): Promise<HelpfulResult> {
+  const step = { name: "begin", title: "Choose the regions", value: Beginning };
+  const { blueprint, leftovers } = await run.step(step, async (context) => {
+    const value = {
+      leftovers: (await listLeftovers(context, name)).map((generation) => generation.blueprint),
+      blueprint: await chooseBlueprint(context, name),
+    };
+    await registerGeneration(context, "drill", value.blueprint);
+    return { sentence: `${value.blueprint.regions.cluster}, with admin1 in ${value.blueprint.regions.admin}.`, value };
+  });
+
+  const outcome = await run
+    .parallel(leftovers, (leftover) => deleteGeneration(run, leftover))
+    .then(() => rehearse(run, blueprint))
+    .catch(keepExpected);
+  const cleanup = await deleteGeneration(run, blueprint, { isCleanup: true }).catch(keepExpected);
+  const remains =
+    cleanup instanceof OpsError &&
+    `The drill's machines cost money until /cluster delete-retired ${name} deletes them: ${cleanup.message}`;
+  if (outcome instanceof OpsError) {
+    throw new OpsError({
+      ...toFailure(outcome),
+      state: `${name} was not touched. ${remains || "The drill's machines are deleted."}`,
+      hint: `A real failover may fail in the same way. Mend the cause, then run /cluster drill ${name} region again.`,
+    });
+  }
+  if (remains === false) return outcome;
+  const next = [{ command: `/cluster delete-retired ${name}`, label: "Delete its machines" }];
+  return { ...outcome, ok: false, verdict: joinSentences(outcome.verdict, remains), next };
+}
+
+/** Rethrows errors of the bot itself, which later resumes this run with the same machines. */
+function keepExpected(error: unknown): OpsError {
+  if (error instanceof OpsError) return error;
+  throw error;
+}
+
+/** Returns Unix time in seconds. */
+const noteTime = (run: Run, name: string): Promise<number> =>
+  run.step({ name: `time of ${name}`, title: `Note the time of the ${name}`, value: z.int() }, () =>
+    Promise.resolve({ sentence: "Noted.", value: Math.round(run.services.clock.now() / 1000) }),
+  );
+
+async function rehearse(outer: Run, blueprint: Blueprint): Promise<HelpfulResult> {
+  const { name, regions } = blueprint;
+  const run = inGeneration(outer, blueprint);
+  const begunAt = await noteTime(run, "start");
+  const cluster = await createGeneration(outer, blueprint, "none");
+  let filledAt = begunAt;
+  const fill = async () => {
+    filledAt = await noteTime(run, "restore");
+    await restoreData(run, cluster, { id: run.id, moment: "latest" });
+  };
+  await configure(run, cluster, { fill });
+  const nodes = {
+    databases: nodesWith(cluster, "db"),
+    storage: nodesWith(cluster, "nfs"),
+    web: firstOf(cluster, "web"),
+  };
+  const reports = await readRestoreReport(run, cluster, nodes);
+  const visits = await visitSites(run, cluster, []);
+  const endedAt = await noteTime(run, "end");
+
+  const measured: RegionDrill = {
+    region: regions.cluster,
+    seconds: endedAt - begunAt,
+    restoreSeconds: endedAt - filledAt,
+  };
+  const incomplete = reports.filter(({ problem }) => problem !== null);
+  const failed = [
+    ...incomplete.map((report) => report.name),
+    ...visits.filter(({ isFine }) => !isFine).map(({ site }) => site),
+  ];
+  const details = {
+    table: { columns: ["site", "answer"], rows: visits.map(({ site, answer }) => [site, answer]) },
+    data: { ...measured, sites: visits.map(({ site, isFine }) => ({ site, ok: isFine })) },
+  };
+  if (failed.length > 0) {
+    return {
+      ...details,
+      ok: false,
+      verdict: `${joinWithAnd([...new Set(failed)])} would not come back in ${regions.cluster}.`,
+      text: joinLines(
+        ...incomplete.map((report) => `${report.name}: ${report.problem}`),
+        "In a drill, sites reach nothing outside the cluster.",
+      ),
+      next: [{ command: `/backup status ${name}`, label: "Show the backups" }],
+    };
+  }
+  const [all, restore] = [measured.seconds, measured.restoreSeconds].map((seconds) => formatDuration(seconds * 1000));
+  return {
+    ...details,
+    ok: true,
+    verdict: `All sites of ${name} answered in ${regions.cluster} after ${all}, of which the restore took ${restore}.`,
+  };
+}

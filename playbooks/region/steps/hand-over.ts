@@ -1,0 +1,131 @@
+/** Brings the backups of a cluster up to its very last write before it leaves its region, as far as its nodes answer. */
+import { z } from "zod";
+import { firewallStage } from "../../../src/cluster/machine/desired/base.ts";
+import { convergeNode, observeValue, queryRole } from "../../../src/cluster/observation/query-node.ts";
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import { listServedSites } from "../../../src/core/settings/served-site.ts";
+import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { activeFlags, findPauses } from "../../../src/features/hosting/traffic/ops/flag-files.ts";
+import { closingStages } from "../../../src/roles/retirement.ts";
+import { backupNodes } from "../../backups/steps/switch-on-backups.ts";
+import { pauseItem, untilResumed } from "../../backups/steps/pause-failed-sites.ts";
+import { findBackupRange } from "../../steps/backups/backup-range.ts";
+import { makeLastBackup } from "../../steps/backups/last-backup.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+import { listReachable } from "./retire.ts";
+
+/** Says why a cluster cannot move without loss; `null` if it can. */
+export async function findLossReason(context: PlanContext, cluster: Cluster): Promise<string | null> {
+  const nodes = backupNodes(cluster);
+  const reachable = await listReachable(context, cluster, nodes);
+  const silent = nodes.filter((node) => !reachable.includes(node)).map(({ name }) => name);
+  if (silent.length > 0) return `${joinWithAnd(silent)} ${silent.length === 1 ? "does" : "do"} not answer`;
+  for (const source of ["databases", "files"] as const) {
+    const range = await observeValue(context, () => findBackupRange(context, cluster, source));
+    if (!range.known || range.value.problem !== null) return `the ${source} cannot be backed up now`;
+  }
+  return null;
+}
+
+export interface HandOver {
+  /** Whether the backups have all that the cluster has acknowledged. */
+  readonly isFullyBackedUp: boolean;
+  /** The ends of the pauses that people had set, in seconds since 1970, by the key of their site. */
+  readonly pauses: Readonly<Record<string, number>>;
+}
+
+const Look = z.object({ reachable: z.array(z.string()), pauses: z.record(z.string(), z.int()), until: z.int() });
+
+/** Converges nodes, none of which can fail the step. Returns why some are not as wanted; empty if all are. */
+async function tryOnNodes(
+  context: PlanContext,
+  cluster: Cluster,
+  nodes: readonly Node[],
+  stagesOf: (node: Node) => Stage[],
+) {
+  const attempts = nodes.map(async (node) => {
+    const done = await observeValue(context, () => convergeNode(context, cluster, node, asProcedure(stagesOf(node))));
+    return !done.known && `${node.name}: ${done.why}`;
+  });
+  return joinSentences(...(await Promise.all(attempts)));
+}
+
+/**
+ * Pauses the sites, closes databases and storage to the web servers, and makes a last backup. If the run ends before `leave` has
+ * made other machines the cluster, the sites are served again.
+ * @param isLossless whether people were promised that nothing is lost
+ * @throws OpsError `backup_failed` if that promise cannot be kept
+ */
+export async function handOver(
+  run: Run,
+  cluster: Cluster,
+  isLossless: boolean,
+  leave: (done: HandOver) => Promise<void>,
+): Promise<void> {
+  const { name } = cluster.blueprint;
+  const { reachable, pauses, until } = await lookAtOldNodes(run, cluster);
+  const findReachable = (nodes: readonly Node[]) => nodes.filter((node) => reachable.includes(node.name));
+  const holders = findReachable(backupNodes(cluster));
+  if (holders.length === 0 && !isLossless) return leave({ isFullyBackedUp: false, pauses });
+
+  const sites = listServedSites(cluster.blueprint).filter(({ key }) => pauses[key] === undefined);
+  const setPauses = (context: PlanContext, end: number) =>
+    tryOnNodes(context, cluster, findReachable(nodesWith(cluster, "lb")), () => [
+      { name: "gates", items: sites.map(({ key }) => pauseItem(key, end)) },
+    ]);
+  try {
+    const closing = { name: "close", title: "Pause the sites, and stop all writes", value: z.string() };
+    const unclosed = await run.step(closing, async (context) => {
+      const unpaused = await setPauses(context, until);
+      const silent = backupNodes(cluster).filter((node) => !holders.includes(node));
+      const failures = await tryOnNodes(context, cluster, holders, (node) => closingStages(cluster, node));
+      // Backups are dated by the second, so one of this very second could pass for the last one.
+      await run.services.clock.sleep(1000, context.signal);
+      const value = joinSentences(...silent.map((node) => `${node.name} does not answer.`), failures);
+      return { sentence: joinSentences(value, unpaused) || "No write is acknowledged any more.", value, changed: 1 };
+    });
+    const missing = joinSentences(unclosed, await makeLastBackup(run, name));
+    if (isLossless && missing !== "") {
+      throw new OpsError({
+        code: "backup_failed",
+        message: `${name} cannot move without loss. ${missing}`,
+        hint: `See /backup status ${name}, then run the same command again.`,
+      });
+    }
+    await leave({ isFullyBackedUp: missing === "", pauses });
+  } catch (error) {
+    if (!(error instanceof OpsError)) throw error;
+    const reopening = { name: "reopen", title: "Serve the sites again", isCleanup: true, value: z.string() };
+    const state = await run.step(reopening, async (context) => {
+      if ((await run.services.clusters.blueprint(name))?.generation !== cluster.blueprint.generation)
+        return { sentence: "The new machines have taken over.", value: "The old machines are retired." };
+      const closed = await tryOnNodes(context, cluster, holders, (node) => [firewallStage(cluster, node)]);
+      const failures = joinSentences(closed, await setPauses(context, 0));
+      const value =
+        failures === ""
+          ? `${name} serves in ${cluster.blueprint.regions.cluster} as before.`
+          : `${name} may not serve: run /repair firewall ${name} and /site resume. ${failures}`;
+      return { sentence: value, value, changed: 1 };
+    });
+    throw new OpsError({ ...toFailure(error), state });
+  }
+}
+
+function lookAtOldNodes(run: Run, cluster: Cluster): Promise<z.infer<typeof Look>> {
+  return run.step({ name: "old nodes", title: "Look for the old nodes", value: Look }, async (context) => {
+    const nodes = await listReachable(context, cluster, [...nodesWith(cluster, "lb"), ...backupNodes(cluster)]);
+    const replies = await queryRole(context, { ...cluster, nodes }, "lb", { flags: activeFlags });
+    const found = findPauses(
+      cluster.blueprint,
+      replies.map(({ flags }) => valueIfKnown(flags) ?? {}),
+    );
+    const pauses = Object.fromEntries([...found].map(([key, end]) => [key, Math.ceil(end / 1000)]));
+    const reachable = nodes.map((node) => node.name);
+    const sentence = reachable.length === 0 ? "None of them answers." : `${joinWithAnd(reachable)} answer.`;
+    return { sentence, value: { reachable, pauses, until: untilResumed(run.services.clock.now()) } };
+  });
+}

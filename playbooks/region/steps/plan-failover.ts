@@ -1,0 +1,125 @@
+import type { BackupAccess } from "../../../src/core/cluster/backup-access.ts";
+import { formatPrice } from "../../../src/core/cards/plan-lines.ts";
+import { type Blueprint, type Cluster, type ClusterName } from "../../../src/core/cluster/cluster.ts";
+import type { Generation } from "../../../src/core/cluster/generation.ts";
+import type { Plan, PlanDetails } from "../../../src/core/run/plan.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import type { Services } from "../../../src/core/run/services.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { formatDuration } from "../../../src/core/util/format.ts";
+import {
+  awaitsRestore,
+  describeNewestBackups,
+  planRestoredMachines,
+  planRestore,
+} from "../../backups/steps/plan-restore.ts";
+import { requireBackupAccess } from "../../backups/steps/read-backups.ts";
+import { describeDomainSwitch, planDomainSwitch } from "../../steps/balancer/domain-records.ts";
+import { joinSentences, listSentences } from "../../steps/join-text.ts";
+import { loadAppliedBlueprint, loadAppliedCluster } from "../../steps/load-cluster.ts";
+import { chooseRegions, describeSharedRegion } from "../../steps/machines/choose-regions.ts";
+import { findLastRegionDrill } from "./drill-record.ts";
+import { chooseGenerationNumber, listGenerationMachines, priceMachines, sealBlueprint } from "./generations.ts";
+import { findLossReason } from "./hand-over.ts";
+
+/** @throws OpsError `no_backups` */
+export const requireBackups = (services: Services, name: string): Promise<BackupAccess> =>
+  requireBackupAccess(services, name, `Sites reach another region through their backups only: /backup enable ${name}.`);
+
+/**
+ * Whether the command continues a restore, because other machines have become the cluster and not all is done on them. Once they
+ * have their data, they can move on to another `region` like any cluster.
+ */
+export async function isHalfMoved(services: Services, name: string, region?: string): Promise<boolean> {
+  const restoring = (await services.vault.backups.read(name))?.restoring;
+  if (restoring?.until === null || (await awaitsRestore(services, name))) return true;
+  const { regions } = await loadAppliedBlueprint(services, name);
+  return restoring !== undefined && (region ?? regions.cluster) === regions.cluster;
+}
+
+/** The machines that a failover builds. */
+interface Successor {
+  readonly blueprint: Blueprint;
+  /** What an earlier attempt has built in another region. */
+  readonly abandoned: Generation | undefined;
+}
+
+/**
+ * Finds the generation that takes over: that of an earlier attempt unless another region is wanted, else a new one.
+ * @throws OpsError `bad_region`
+ */
+export async function findSuccessor(context: PlanContext, cluster: Cluster, region?: string): Promise<Successor> {
+  const { services } = context;
+  const { name, regions } = cluster.blueprint;
+  if (region === regions.cluster) {
+    const message = `${name} is in ${region} already.`;
+    throw new OpsError({ code: "bad_region", message, hint: "Name another region, or none to get a proposal." });
+  }
+  const begun = (await services.clusters.generations.list(name)).find(({ state }) => state === "next");
+  if (begun !== undefined && (region ?? begun.blueprint.regions.cluster) === begun.blueprint.regions.cluster)
+    return { blueprint: sealBlueprint(cluster, begun.blueprint), abandoned: undefined };
+
+  const backups = await requireBackups(services, name);
+  const placed = await chooseRegions(context, cluster.blueprint, backups.region, region);
+  const generation = await chooseGenerationNumber(context, cluster.blueprint);
+  return { blueprint: sealBlueprint(cluster, { regions: placed.regions, generation }), abandoned: begun };
+}
+
+const lossless = "without loss";
+
+/** Whether an approved plan has promised that nothing is lost. */
+export const isLosslessPlan = (plan: Pick<Plan, "changes"> | null | undefined): boolean =>
+  plan?.changes.some(({ operation, changes }) => operation === "region" && changes[0]?.field === lossless) === true;
+
+/**
+ * Plans `/failover region`. It needs no answer from any node.
+ * @throws OpsError `no_backups`, `bad_region`, or what Linode would refuse
+ */
+export async function planFailover(context: PlanContext, name: ClusterName, region?: string): Promise<PlanDetails> {
+  const { services } = context;
+  const access = await requireBackups(services, name);
+  if (await isHalfMoved(services, name, region)) return planRestore(context, { cluster: name, region });
+
+  const cluster = await loadAppliedCluster(services, name);
+  const { blueprint, abandoned } = await findSuccessor(context, cluster, region);
+  const [machines, newest, lossReason, domains, drill, deletes] = await Promise.all([
+    planRestoredMachines(context, blueprint),
+    describeNewestBackups(services, access, context),
+    findLossReason(context, cluster),
+    planDomainSwitch(context, blueprint, [cluster.floating.lb.address]),
+    findLastRegionDrill(services, name),
+    abandoned === undefined
+      ? []
+      : listGenerationMachines(context, abandoned).then((all) => priceMachines(context, all)),
+  ]);
+  const from = cluster.blueprint.regions.cluster;
+  const { cluster: to, admin } = blueprint.regions;
+  const pause =
+    drill === undefined
+      ? `as long as a backup and a restore take, which /cluster drill ${name} region measures`
+      : `about ${formatDuration(drill.restoreSeconds * 1000)}, by the last drill`;
+  const change = { field: lossReason === null ? lossless : "from the backups", have: from, want: to };
+  return {
+    ...machines,
+    input: { cluster: name, region: to },
+    summary: joinSentences(
+      `Builds ${name} in ${to}, with admin1 in ${admin}, restores all sites there, and retires the machines in ${from} for good.`,
+      lossReason !== null && `No last backup is certain, because ${lossReason}. ${newest}`,
+      ...describeDomainSwitch(domains),
+    ),
+    impact:
+      lossReason === null
+        ? `Nothing is lost. Once the new machines are ready, all sites are paused for ${pause}, plus the TTL of their DNS records.`
+        : "What was written since those backups began is lost to the sites. If the old machines return, it can be exported.",
+    warnings: listSentences(
+      ...machines.warnings,
+      ...describeSharedRegion(blueprint, access.region),
+      access.region === null &&
+        "Nonet cannot revoke the key of your own bucket, which the old machines have: rotate it afterwards.",
+    ),
+    changes: [{ node: "admin1", operation: "region", key: name, changes: [change] }, ...machines.changes],
+    deletes,
+    cost: `${formatPrice(machines.monthlyUsd)}, and the old machines until /cluster delete-retired ${name}`,
+    usualSeconds: drill?.seconds ?? machines.usualSeconds,
+  };
+}

@@ -1,0 +1,70 @@
+/** Retires the machines of a generation that is no longer the cluster, as far as they answer, and remembers which have done so. */
+import { z } from "zod";
+import { connectNode, convergeNode, observeValue } from "../../../src/cluster/observation/query-node.ts";
+import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+import { joinRetired, type Generation } from "../../../src/core/cluster/generation.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import type { Services } from "../../../src/core/run/services.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { retirementStages } from "../../../src/roles/retirement.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+
+/** Milliseconds after which a machine counts as silent. A whole region may be, and visitors are waiting. */
+const answerMs = 5000;
+
+/** Selects the nodes that answer at once. */
+export async function listReachable(
+  context: Pick<PlanContext, "services" | "signal">,
+  cluster: Cluster,
+  nodes: readonly Node[],
+): Promise<Node[]> {
+  const ping = (node: Node) =>
+    connectNode(context, cluster, node).ping({ signal: context.signal, deadlineMs: answerMs });
+  const answers = await Promise.all(nodes.map((node) => observeValue(context, () => ping(node))));
+  return nodes.filter((_, at) => answers[at]?.known);
+}
+
+/** One snapshot for each machine, because several runs may retire machines at once. */
+const snapshotOf = ({ linodeId }: Node): string => `retired machine ${linodeId}`;
+
+/** The machines of a retired generation that have yet to learn it from the bot. */
+export async function listUntold({ snapshots }: Services, generation: Generation): Promise<Node[]> {
+  const cluster = generation.state === "retired" ? joinRetired(generation) : undefined;
+  if (cluster === undefined) return [];
+  const nodes = cluster.nodes.filter((node) => retirementStages(cluster, node).length > 0);
+  const told = await Promise.all(nodes.map((node) => snapshots.last(cluster.blueprint.name, snapshotOf(node))));
+  return nodes.filter((_, at) => told[at] === undefined);
+}
+
+/** Returns why a machine could not be retired; `null` if it was. */
+async function retireMachine(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
+  if ((await listReachable(context, cluster, [node])).length === 0) return `${node.label} does not answer.`;
+  const done = await observeValue(context, () => convergeNode(context, cluster, node, retirementStages(cluster, node)));
+  if (!done.known) return `${node.label}: ${done.why}`;
+  await context.services.snapshots.keep(cluster.blueprint.name, snapshotOf(node), { label: node.label });
+  return null;
+}
+
+/** Retires all old machines of a cluster that answer, as one step that none of them can fail. Returns the labels of the others. */
+export function retireMachines(run: Run, name: string): Promise<string[]> {
+  const step = { name: "retire", title: "Retire the old machines", value: z.array(z.string()), isCleanup: true };
+  return run.step(step, async (context) => {
+    const generations = await run.services.clusters.generations.list(name);
+    const outcomes = await Promise.all(
+      generations.map(async (generation) => {
+        const cluster = joinRetired(generation);
+        const untold = await listUntold(run.services, generation);
+        return Promise.all(
+          untold.map(async (node) => ({ node, why: cluster && (await retireMachine(context, cluster, node)) })),
+        );
+      }),
+    );
+    const { done = [], left = [] } = Object.groupBy(outcomes.flat(), ({ why }) => (why === null ? "done" : "left"));
+    const retired = done.length > 0 && `Retired ${joinWithAnd(done.map(({ node }) => node.label))}.`;
+    return {
+      sentence: joinSentences(retired, ...left.map(({ why }) => why)) || "All are retired.",
+      value: left.map(({ node }) => node.label),
+      changed: done.length,
+    };
+  });
+}

@@ -1,0 +1,42 @@
+import { listUntold } from "../../../playbooks/region/steps/retire.ts";
+import { checkObserved, checkResult, type Alert } from "../../cluster/observation/alert.ts";
+import { periodicCheck } from "../../cluster/observation/periodic-check.ts";
+import { hasUnexportedWrites } from "../../core/cluster/generation.ts";
+import { identifyAlert } from "../../core/monitoring/alert-kinds.ts";
+import type { Services } from "../../core/run/services.ts";
+
+/** The regions whose retired databases and storage are back, with writes that nobody has exported. */
+async function listExportable(services: Services, name: string): Promise<string[]> {
+  const regions: string[] = [];
+  for (const generation of await services.clusters.generations.list(name)) {
+    if (!hasUnexportedWrites(generation) || generation.recoveryPoint === undefined) continue;
+    const untold = await listUntold(services, generation);
+    if (untold.every(({ role }) => role !== "db" && role !== "nfs")) regions.push(generation.blueprint.regions.cluster);
+  }
+  return regions;
+}
+
+export const offerExport = (cluster: string, region: string): Alert => ({
+  ...identifyAlert("retired writes", {}),
+  severity: "warning",
+  title: `The retired machines in ${region} are back, with the writes after their last backup`,
+  text: "They accept no more writes, and the sites lack those. Export them for a person to go through; Nonet never merges them.",
+  next: { command: `/cluster export-retired ${cluster}`, label: "Export their last writes" },
+  more: [{ command: `/cluster delete-retired ${cluster}`, label: "Delete them" }],
+});
+
+/** Offers the export of what retired machines wrote after their last backup. It asks no node. */
+export const exportCheck = periodicCheck({
+  name: "retired",
+  keyPrefixes: ["retired"],
+  everyMs: 30_000,
+  readExternal: (services, { blueprint }) => listExportable(services, blueprint.name),
+  evaluate: (_readings, { cluster, external }) => ({
+    results: [
+      checkObserved(external, "the retired machines", "retired", ([region]) =>
+        checkResult(region === undefined ? null : offerExport(cluster.blueprint.name, region)),
+      ),
+    ],
+  }),
+});
+
