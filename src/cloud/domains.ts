@@ -4,12 +4,26 @@ import type { Cloud, DomainRecord } from "../core/cluster/cloud.ts";
 import { OpsError } from "../core/util/errors.ts";
 import type { LinodeClient } from "./client.ts";
 
-const zoneSchema = z.object({ id: z.number(), domain: z.string(), type: z.string(), status: z.string().nullish() });
-const recordSchema = z.object({ id: z.number(), type: z.string(), name: z.string(), target: z.string() });
+const zoneSchema = z.object({
+  id: z.number(),
+  domain: z.string(),
+  type: z.string(),
+  status: z.string().nullish(),
+  ttl_sec: z.number().nullish(),
+});
+const recordSchema = z.object({
+  id: z.number(),
+  type: z.string(),
+  name: z.string(),
+  target: z.string(),
+  ttl_sec: z.number().nullish(),
+});
 type Zone = z.infer<typeof zoneSchema>;
 
-/** Seconds for which resolvers remember a record: the least that Linode has. */
-const ttlSeconds = 300;
+/** Seconds for which resolvers remember a record that Nonet adds: the least that Linode has. */
+const shortTtlSeconds = 300;
+/** The TTL of a zone that sets none: 24 hours, by Linode's guide to its DNS Manager. */
+const defaultTtlSeconds = 86_400;
 
 /** The zone that a name is in: the one with the longest name. Linode does not serve a disabled one. */
 async function findZone(client: LinodeClient, name: string): Promise<Zone | undefined> {
@@ -39,17 +53,26 @@ async function findRecord(client: LinodeClient, name: string, { type, value }: D
 }
 
 /** See `Cloud.domainRecords`. */
-export async function readDomainRecords(client: LinodeClient, name: string): Promise<DomainRecord[] | null> {
+export async function readDomainRecords(client: LinodeClient, name: string): Promise<Required<DomainRecord>[] | null> {
   const zone = await findZone(client, name);
   if (zone === undefined) return null;
-  return (await listRecords(client, zone, name)).map(({ type, target: value }) => ({ type, value }));
+  return (await listRecords(client, zone, name)).map(({ type, target: value, ttl_sec: own }) => {
+    // Linode shows a TTL that is not set as 0.
+    const ttlSeconds = [own, zone.ttl_sec].find((seconds) => (seconds ?? 0) > 0) ?? defaultTtlSeconds;
+    return { type, value, ttlSeconds };
+  });
 }
 
 /** See `Cloud.addDomainRecord`. */
 export async function addRecord(client: LinodeClient, name: string, record: Parameters<Cloud["addDomainRecord"]>[1]) {
   const { zone, known } = await findRecord(client, name, record);
   if (known !== undefined) return;
-  const sent = { type: record.type, name: nameIn(zone, name), target: record.value, ttl_sec: ttlSeconds };
+  const sent = {
+    type: record.type,
+    name: nameIn(zone, name),
+    target: record.value,
+    ttl_sec: record.ttlSeconds ?? shortTtlSeconds,
+  };
   const isAdded = async () => (await findRecord(client, name, record)).known !== undefined;
   await client.send(`add a record for ${name}`, () => createDomainRecord(zone.id, sent), isAdded);
 }

@@ -1,4 +1,4 @@
-import type { Cluster } from "../../../src/core/cluster/cluster.ts";
+import { isZoneAllowed, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { DomainRecord } from "../../../src/core/cluster/cloud.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
@@ -58,14 +58,12 @@ function pointsToProxy({ blueprint }: Cluster, domain: string, addresses: readon
  */
 export async function findUnusedNames(
   context: PlanContext,
-  { blueprint: { zones } }: Cluster,
+  { blueprint }: Cluster,
   { lost, isSafe }: Omit<DomainReport, "proxied">,
   former?: string,
 ): Promise<readonly string[]> {
   const { cloud } = context.services;
-  const isAllowed = (domain: string) =>
-    zones?.some((zone) => `.${domain}`.toLowerCase().endsWith(`.${zone.toLowerCase()}`)) ?? true;
-  const domains = isSafe ? lost.filter(isAllowed) : [];
+  const domains = isSafe ? lost.filter((domain) => isZoneAllowed(blueprint, domain)) : [];
 
   const records = await Promise.all(domains.map((domain) => cloud.domainRecords(domain, context).catch(() => null)));
   const isFree = ({ type, value }: DomainRecord) =>

@@ -29,11 +29,16 @@ export async function checkFirstMachine(
   const fact = imageProblems([...new Set(Object.values(packages).flat())]);
   const problems = await readFact(context, { blueprint }, node, fact, deadlineMs);
   if (problems.length === 0) return;
+  // `/cluster destroy` would also delete the cluster beside which a later generation is built.
+  const removal =
+    blueprint.generation === undefined
+      ? `the machine with /cluster destroy ${blueprint.name}`
+      : `${node.label} at Linode`;
   throw new OpsError({
     code: "unsuitable_machine",
     node: node.name,
     message: `A cluster cannot be built from ${image} in ${node.region}: ${problems.join("; ")}.`,
     state: `${node.label} exists and costs money; no further machine was created.`,
-    hint: `If a mirror was down, run the same command again. Otherwise report it with “nonet doctor --report FILE”, and delete the machine with /cluster destroy ${blueprint.name}.`,
+    hint: `If a mirror was down, run the same command again. Otherwise report it with “nonet doctor --report FILE”, and delete ${removal}.`,
   });
 }

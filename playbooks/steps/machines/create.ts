@@ -8,14 +8,11 @@ import {
   plannedNodes,
   systemFor,
   type Blueprint,
-  type Inventory,
   type InventoryNode,
   type Node,
   type NodePlan,
   type Cluster,
 } from "../../../src/core/cluster/cluster.ts";
-import { OpsError, toFailure, type Failure } from "../../../src/core/util/errors.ts";
-import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { runInParallel, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
 import { cloudConfig } from "../../../src/cluster/machine/desired/base.ts";
@@ -23,15 +20,28 @@ import { systems } from "../../../src/cluster/machine/desired/debian.ts";
 import { isLeftAlone } from "../load-cluster.ts";
 import { groupLabel, listGenerationTags, vlanLabel } from "./labels.ts";
 import { checkFirstMachine } from "./check-first-machine.ts";
+import {
+  choosePublicAddress,
+  findFloatingAddress,
+  sharePublicAddress,
+  type FloatingAddressNeed,
+} from "./public-address.ts";
+import { updateInventory } from "./update-inventory.ts";
 import { readWebGroups } from "./web-groups.ts";
 import { isInService, removeFirewalls } from "./remove-firewalls.ts";
 import { isPairRole } from "../../../src/core/cluster/roles.ts";
+
+export { updateInventory };
 
 /**
  * Creates the missing machines and addresses of a cluster, and adopts those of an earlier attempt. Returns how many
  * machines were created or changed.
  */
-export async function createMachines(run: Run, blueprint: Blueprint): Promise<number> {
+export async function createMachines(
+  run: Run,
+  blueprint: Blueprint,
+  { floatingAddress = "required" }: { readonly floatingAddress?: FloatingAddressNeed } = {},
+): Promise<number> {
   await run.step({ name: "placement groups", title: "Placement groups" }, async (context) => {
     const { cluster: region } = blueprint.regions;
     await runInParallel(pairRoles, (role) =>
@@ -46,11 +56,11 @@ export async function createMachines(run: Run, blueprint: Blueprint): Promise<nu
   const first = await create(holder);
   // Linode may want a support ticket for the address, or refuse to share it. Both show before further machines cost money.
   await run.step({ name: "public address", title: "Public floating address" }, (context) =>
-    allocateAddress(context, blueprint, holder),
+    choosePublicAddress(context, blueprint, floatingAddress),
   );
   const balancers = await run.parallel(peers, create);
   await run.step({ name: "share address", title: "Share the public address" }, (context) =>
-    shareAddress(context, blueprint, peers),
+    sharePublicAddress(context, blueprint, floatingAddress),
   );
   const rest = await run.parallel(others, create);
   return [first, ...balancers, ...rest].filter(Boolean).length;
@@ -144,7 +154,7 @@ async function saveUnfinishedNode(context: PlanContext, blueprint: Blueprint, pl
 async function readKnownAddresses({ clusters }: Services, cluster: string, id: number): Promise<KnownAddresses> {
   const inventory = await clusters.inventory(cluster);
   const node = Object.values(inventory?.nodes ?? {}).find(({ linodeId }) => linodeId === id);
-  return { own: node?.ipv4.address, floating: inventory?.publicAddress?.address };
+  return { own: node?.ipv4.address, floating: findFloatingAddress(inventory?.publicAddress) };
 }
 
 async function saveNode(context: PlanContext, blueprint: Blueprint, plan: NodeToCreate, node: CloudNode) {
@@ -163,63 +173,6 @@ async function saveNode(context: PlanContext, blueprint: Blueprint, plan: NodeTo
       nodes: { ...inventory.nodes, [plan.name]: { ...entry, ...(known?.drain && { drain: known.drain }) } },
     };
   });
-}
-
-/** Gives a load balancer the public floating address. @throws OpsError `cloud_quota` with the text of a support ticket */
-async function allocateAddress(context: PlanContext, blueprint: Blueprint, holder: NodePlan) {
-  const { services } = context;
-  const { name } = blueprint;
-  const node = (await services.clusters.inventory(name))?.nodes[holder.name];
-  if (node === undefined) throw new Error(`${holder.name} is not in the inventory`);
-  const known = await readKnownAddresses(services, name, node.linodeId);
-  const address = await services.cloud.ensureExtraIpv4(node.linodeId, context, known).catch((error: unknown) => {
-    const failure = toFailure(error);
-    throw failure.code === "cloud_quota" ? ticketError(failure, blueprint, node) : error;
-  });
-  const publicAddress = { address, prefix: node.ipv4.prefix };
-  await updateInventory(services, name, (inventory) => ({ ...inventory, publicAddress }));
-  return { sentence: `The public address is ${address}.` };
-}
-
-/** Asks for the machines as well: a new account's limit would show only after the first ticket. */
-function ticketError(failure: Failure, blueprint: Blueprint, { label, linodeId }: InventoryNode): OpsError {
-  const request = `Please allow one additional public IPv4 address for ${label} (Linode ${linodeId}). Two load balancers share it for failover. Please also make sure that the account may have ${plannedNodes(blueprint).length} Linodes for this cluster, in addition to its others.`;
-  return new OpsError({
-    ...failure,
-    state: `${label} exists and costs money; no further machine was created.`,
-    hint: `Open a ticket at https://cloud.linode.com/support/tickets: “${request}” Once it is granted, run /cluster build ${blueprint.name} again; it continues here.`,
-  });
-}
-
-/** Lets the other load balancers take over the public address. */
-async function shareAddress(context: PlanContext, blueprint: Blueprint, peers: readonly NodePlan[]) {
-  const inventory = await context.services.clusters.inventory(blueprint.name);
-  const address = inventory?.publicAddress?.address;
-  if (address === undefined) throw new Error("the public address is not in the inventory");
-  for (const { name } of peers) {
-    const id = inventory?.nodes[name]?.linodeId;
-    if (id === undefined) throw new Error(`${name} is not in the inventory`);
-    await context.services.cloud.shareIpv4(id, [address], context);
-  }
-  return { sentence: `${joinWithAnd(peers.map(({ name }) => name))} can take over ${address}.` };
-}
-
-const queues = new Map<string, Promise<unknown>>();
-
-/** Changes the inventory. Changes of one cluster run one after the other, so that none is lost. */
-export async function updateInventory(
-  services: Services,
-  cluster: Blueprint["name"],
-  change: (inventory: Inventory) => Inventory,
-): Promise<void> {
-  const update = (queues.get(cluster) ?? Promise.resolve()).then(async () => {
-    const now = (await services.clusters.inventory(cluster)) ?? { cluster, nodes: {}, publicAddress: null };
-    await services.clusters.saveInventory(change(now));
-  });
-  // A failed change must not block the next one; its own caller gets the error.
-  const settled = update.catch(() => undefined);
-  queues.set(cluster, settled);
-  await update;
 }
 
 /** Changes what the inventory says of a node, if it has that node. */

@@ -195,7 +195,7 @@ const BlueprintKeys = z.strictObject({
     .meta({ examples: [[sftpUserExample]] }),
   zones: Domains.optional().meta({
     description:
-      "Zones at Linode in which `/site add` may write missing records of new sites; left out, all of the account.",
+      "Zones at Linode in which Nonet may add the records of new sites, and switch records to a new public address; left out, all of the account.",
     examples: [["example.org"]],
   }),
   certificates: CertificateSettings.optional()
@@ -258,6 +258,10 @@ export const Blueprint = BlueprintKeys.extend({
   isSealed: z.boolean().optional(),
 }).superRefine(checkKeys);
 export type Blueprint = z.infer<typeof Blueprint>;
+
+/** Whether the blueprint lets Nonet write the DNS records of a domain at Linode. */
+export const isZoneAllowed = ({ zones }: Pick<Blueprint, "zones">, domain: string): boolean =>
+  zones?.some((zone) => `.${domain}`.toLowerCase().endsWith(`.${zone.toLowerCase()}`)) ?? true;
 
 /** All domains that a cluster serves. */
 export const domainsOf = ({ site, sites }: Pick<Blueprint, "site" | "sites">): string[] => [

@@ -130,6 +130,8 @@ export interface DomainRecord {
   /** `A`, `AAAA`, `CNAME`, `TXT`, … */
   readonly type: string;
   readonly value: string;
+  /** How long resolvers may remember it. A record that is added without this gets five minutes. */
+  readonly ttlSeconds?: number;
 }
 
 /** Owner and scopes of the API token. */
@@ -227,7 +229,7 @@ export interface Cloud extends StorageAccount {
   /** Whether the account may create machines as `ensureNode` does; `null` when the token may not read its settings. */
   allowsConfigInterfaces(context: CloudContext): Promise<boolean | null>;
   /** The records of a name; `null` where the provider does not have its zone, or the token may not change it. */
-  domainRecords(name: string, context: CloudContext): Promise<readonly DomainRecord[] | null>;
+  domainRecords(name: string, context: CloudContext): Promise<readonly Required<DomainRecord>[] | null>;
   /** Adds a record to a zone that the provider has, unless it is there. Name servers have it some minutes later. */
   addDomainRecord(
     name: string,

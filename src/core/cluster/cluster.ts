@@ -56,8 +56,10 @@ export const isSetUp = ({ sshPort }: Pick<InventoryNode, "sshPort">): boolean =>
 export const Inventory = z.object({
   cluster: ClusterName,
   nodes: z.record(z.string(), InventoryNode),
-  /** The public floating address of the load balancers, once allocated. */
-  publicAddress: z.object({ address: z.ipv4(), prefix: z.int() }).nullable(),
+  /** Where visitors go: the floating address of the load balancers or, with `isOwn`, lb1's own address. */
+  publicAddress: z.object({ address: z.ipv4(), prefix: z.int(), isOwn: z.literal(true).optional() }).nullable(),
+  /** Own addresses of lb1 that visitors went to before, until a build has switched their DNS records. */
+  formerAddresses: z.array(z.ipv4()).readonly().optional(),
   /** Those that have ended stay until the next command that changes them, because the nodes still have them. */
   temporaryRules: z.array(TemporaryRule).readonly().optional(),
 });
@@ -73,6 +75,8 @@ const Floating = z.object({
   prefix: z.int(),
   /** `eth0` public, `eth1` VLAN. */
   nic: z.enum(["eth0", "eth1"]),
+  /** Set while the load balancers have no floating address: `address` is then lb1's own, and cannot move. */
+  isOwn: z.literal(true).optional(),
 });
 export type Floating = Readonly<z.infer<typeof Floating>>;
 
@@ -84,6 +88,19 @@ export const Cluster = z.object({
   temporaryRules: Inventory.shape.temporaryRules,
 });
 export type Cluster = Readonly<z.infer<typeof Cluster>>;
+
+/** Whether the sites are served at lb1's own address, so that the load balancers cannot fail over. */
+export const lacksFloatingAddress = ({ floating }: Pick<Cluster, "floating">): boolean => floating.lb.isOwn === true;
+
+/** Whether a node is lb1 of a cluster without a floating address: all sites are down while it is out of service. */
+export const isOnlyEntrance = (cluster: Pick<Cluster, "floating">, { name }: Pick<Node, "name">): boolean =>
+  lacksFloatingAddress(cluster) && name === "lb1";
+
+/**
+ * The address that Pacemaker puts on the active node of a pair. Load balancers without a floating address get a loopback
+ * address, which only marks lb1 as active: Pacemaker must never remove the address that lb1 is reached by.
+ */
+export const toManagedAddress = ({ address, isOwn }: Floating): string => (isOwn === true ? "127.0.0.2" : address);
 
 /** Linode tag of all machines of a cluster, of whatever generation. */
 export const clusterTag = (name: string): string => `ha:${name}`;

@@ -16,11 +16,12 @@ afterAll(() => bench.close());
 test("records are written into the nearest zone, once, and taken out of it", async () => {
   const cloud = cloudOn(bench);
   const record = { type: "A", value: "203.0.113.7" } as const;
+  const read = { ...record, ttlSeconds: 300 };
   expect(await cloud.domainRecords("shop.eu.example.org", context)).toEqual([]);
   for (const _ of [1, 2]) await cloud.addDomainRecord("shop.eu.example.org", record, context);
   await cloud.addDomainRecord("example.org", record, context);
-  expect(await cloud.domainRecords("shop.eu.example.org", context)).toEqual([record]);
-  expect(await cloud.domainRecords("Example.org", context)).toEqual([record]);
+  expect(await cloud.domainRecords("shop.eu.example.org", context)).toEqual([read]);
+  expect(await cloud.domainRecords("Example.org", context)).toEqual([read]);
   for (const _ of [1, 2]) await cloud.removeDomainRecord("example.org", record, context);
   expect(await cloud.domainRecords("example.org", context)).toEqual([]);
 });
@@ -33,7 +34,7 @@ test("a record whose answer was lost is not written twice", async () => {
   const record = { type: "A", value: "203.0.113.8" } as const;
   await cloudOn(bench).addDomainRecord("lost.example.org", record, context);
   bench.trouble = () => null;
-  expect(await cloudOn(bench).domainRecords("lost.example.org", context)).toEqual([record]);
+  expect(await cloudOn(bench).domainRecords("lost.example.org", context)).toEqual([{ ...record, ttlSeconds: 300 }]);
 });
 
 test("zones elsewhere, names that only end alike, and tokens without the right have none", async () => {
