@@ -15,7 +15,7 @@ test("the object storage answers behind a socket, and names the address that lea
     await storage.close();
     await rm(folder, { recursive: true });
   });
-  expect(storage).toMatchObject({ regions: ["us-ord", "us-east"], host: "http://198.18.254.1:443" });
+  expect(storage).toMatchObject({ regions: ["us-ord", "us-east", "us-sea"], host: "http://198.18.254.1:443" });
   const sent = request({ socketPath, path: "/" }).end();
   const [answer] = (await once(sent, "response")) as [NodeJS.ReadableStream];
   expect(await text(answer)).toContain("AccessDenied");

@@ -82,7 +82,7 @@ test("what Linode offers is asked once, what is left of it for each plan; what f
   await expect(cloud.regions(gaveUp)).rejects.toThrow("gave up");
   for (const region of ["us-ord", "us-east"]) {
     await cloud.whoAmI(testContext());
-    expect(await cloud.regions(testContext())).toHaveLength(2);
+    expect(await cloud.regions(testContext())).toHaveLength(3);
     await cloud.prices(["g6-nanode-1"], region, testContext());
   }
   const paths = [
@@ -99,7 +99,7 @@ test("what Linode offers is asked once, what is left of it for each plan; what f
 
 test("regions with their resolvers as a list", async () => {
   const regions = await cloudOn(bench).regions(testContext());
-  expect(regions.map((region) => region.id)).toEqual(["us-ord", "us-east"]);
+  expect(regions.map((region) => region.id)).toEqual(["us-ord", "us-east", "us-sea"]);
   expect(regions[0]).toMatchObject({ resolvers: ["198.18.130.1", "fd98:18::1"], status: "ok" });
   expect(regions[0]?.capabilities).toContain("Vlans");
 });

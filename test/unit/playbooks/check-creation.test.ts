@@ -39,7 +39,7 @@ it("refuses a closed region as Linode does, and only for machines that would be 
   expect(await failure(check("lb1", "admin1"))).toMatchObject({
     code: "bad_region",
     message: "Cannot create admin1: the region us-east is closed to this Linode account.",
-    hint: "Ask Linode's support to open it. A new or restored cluster can use: us-ord.",
+    hint: "Ask Linode's support to open it. A new or restored cluster can use: us-ord, us-sea.",
   });
   expect(await check("lb1")).toEqual([]);
   await expect(cloud.ensureNode({ ...webSpec, region: "us-east" }, testContext())).rejects.toThrow("unavailable");

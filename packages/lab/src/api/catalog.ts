@@ -22,7 +22,7 @@ export interface Region {
   readonly resolvers: { readonly ipv4: readonly string[]; readonly ipv6: readonly string[] };
 }
 
-/** The two data centres of the lab. Names are those of real regions; the networks are the lab's own. */
+/** The data centres of the lab. Names are those of real regions; the networks are the lab's own. */
 export const defaultRegions: readonly Region[] = [
   {
     id: "us-ord",
@@ -45,6 +45,17 @@ export const defaultRegions: readonly Region[] = [
     ipv6Prefix: "fd98:18:1:0",
     ipv6Gateway: "fe80::1",
     resolvers: { ipv4: ["198.18.131.1"], ipv6: ["fd98:18:1::1"] },
+  },
+  {
+    id: "us-sea",
+    dataCentre: 20,
+    label: "Seattle, WA",
+    country: "us",
+    ipv4Prefix: "198.18.133",
+    extraIpv4Prefix: "198.18.132",
+    ipv6Prefix: "fd98:18:2:0",
+    ipv6Gateway: "fe80::1",
+    resolvers: { ipv4: ["198.18.133.1"], ipv6: ["fd98:18:2::1"] },
   },
 ];
 

@@ -23,7 +23,7 @@ async function answer(given: Record<string, string> = {}) {
 }
 
 it("neither offers nor takes a closed region, unless the cluster has machines there", async () => {
-  await faultApi(bench.stateDir, { closedRegions: ["us-east"] });
+  await faultApi(bench.stateDir, { closedRegions: ["us-east", "us-sea"] });
   await expect(answer({ "--region": "mars" })).rejects.toThrow("Choose one of: us-ord.");
   await expect(answer({ "--region": "Newark" })).rejects.toThrow(/^--region: .* us-east is closed/);
   await expect(answer()).rejects.toThrow(/^--admin-region: .* us-east is closed/);
