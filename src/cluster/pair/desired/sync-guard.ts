@@ -6,6 +6,7 @@ import type { DesiredItem } from "../../../core/cluster/operation.ts";
 import { fileItem } from "../../machine/ops/file.ts";
 import { directoryItem } from "../../machine/ops/paths.ts";
 import { unitItem } from "../../machine/ops/systemd.ts";
+import { retireScript } from "../ops/retired-node.ts";
 import { guardFolder } from "./corosync.ts";
 import { fencingClient, type SyncGuard } from "./fencing.ts";
 import { serviceFile, unitPath } from "../../machine/desired/units.ts";
@@ -18,10 +19,11 @@ const program = fileItem(`${toolsFolder}/sync/__main__.py`, readNodeProgram("clu
 const askGuard = fileItem(`${toolsFolder}/ask_sync_guard`, readNodeProgram("cluster/pair/programs/sync/ask.py"), {
   mode: "0755",
 });
+const retire = fileItem(`${toolsFolder}/retire`, retireScript, { mode: "0700" });
 
 /**
  * The systemd unit of the sync guard. It starts before Corosync, so that a fenced node reports its restart to admin1
- * before it rejoins its pair.
+ * before it rejoins its pair, and a retired one is closed before it could serve.
  */
 const service = serviceFile(unit, {
   Unit: [
@@ -75,6 +77,7 @@ export function describeSyncGuard(
     admin: fencingClient,
     // --no-sync, because syncing a frozen disk would hang. admin1 or Linode's watchdog boots the machine again.
     reset_command: ["/usr/sbin/poweroff", "--force", "--no-sync", "--no-wtmp"],
+    retire_command: [retire.key, node.role, peer?.privateIp],
     ...replica,
   };
   const stages: Stage[] = [
@@ -83,8 +86,10 @@ export function describeSyncGuard(
       items: [
         directoryItem("/etc/nonet"),
         directoryItem(`${toolsFolder}/sync`),
-        program,
+        retire,
+        // Before the program, which needs all of its settings should it restart in between.
         fileItem(settingsPath, `${JSON.stringify(settings, null, 2)}\n`),
+        program,
         service,
       ],
     },

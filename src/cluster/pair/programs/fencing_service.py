@@ -19,7 +19,7 @@ import urllib.error
 import urllib.request
 from typing import Any
 
-from sync.record import HAND_OVER_HEADER, READING_REQUESTS, Refused
+from sync.record import HAND_OVER_HEADER, READING_REQUESTS, RETIRED_HEADER, Refused
 from sync.service import Member, Service
 from sync.store import Store
 
@@ -125,6 +125,8 @@ def answer_guard(node: dict[str, Any], request: str, version: str) -> tuple[int,
         return 500, {}, explain(f"the sync record cannot be stored: {error}")
     handed_over = records.find_hand_over(to_member(node))
     headers = {} if handed_over is None else {HAND_OVER_HEADER: handed_over}
+    if records.store.is_retired():
+        headers[RETIRED_HEADER] = "yes"
     return 200, headers, json.dumps(dataclasses.asdict(record)).encode()
 
 
@@ -187,7 +189,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             reason = content.decode(errors="replace") if status in (403, 405, 409) else ""
             print(f"{name_of(self.client_address)}: {self.command} {self.path}: {status} {reason}", flush=True)
         self.send_response(status)
-        for name in ("Content-Type", "Retry-After", "X-OAuth-Scopes", HAND_OVER_HEADER):
+        for name in ("Content-Type", "Retry-After", "X-OAuth-Scopes", HAND_OVER_HEADER, RETIRED_HEADER):
             if name in headers:
                 self.send_header(name, headers[name])
         self.send_header("Content-Length", str(len(content)))

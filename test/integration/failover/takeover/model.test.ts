@@ -69,6 +69,13 @@ describe.runIf(["spin", "gcc"].every(present))("the model of takeovers", { timeo
       expect(await findViolation("PROVE_TAKEOVER")).toContain("paused");
     });
 
+    test.each(["DATABASES", "STORAGE"])(
+      "loses no write of retired %s, and a node that has heard of it or could ask at boot acknowledges none",
+      async (pair) => {
+        expect(await findViolation(pair, "RETIREMENT")).toBeNull();
+      },
+    );
+
     test.each(guards)("is unsafe with %s", async (guard) => {
       expect(await findViolation(guard)).not.toBeNull();
     });

@@ -4,6 +4,7 @@
  *
  * STORAGE makes it a pair of disks instead of databases. Each NO_… takes one guard out. TIMEOUT replaces the sync record by
  * plain semi-synchronous replication: the writer stops waiting after a while, and the standby is promoted once the writer is off.
+ * RETIREMENT lets the bot retire the pair at any moment, beside two faults.
  *
  * Assumed: Pacemaker promotes a node only if its peer is demoted, off or fenced; and a node without its peer is demoted, for lack
  * of quorum, before admin1 is rebuilt. Only safety is checked; quorum.pml has availability. Lost disks and people who accept a loss are left out.
@@ -16,6 +17,12 @@
 #define LATE_REQUEST 32
 #ifndef KINDS
 #define KINDS 63
+#endif
+#if defined(NO_LOOK_AT_BOOT) || defined(NO_SAVED_RETIREMENT)
+#define RETIREMENT
+#endif
+#if defined(RETIREMENT) && !defined(FAULTS)
+#define FAULTS 2
 #endif
 #ifndef FAULTS
 #define FAULTS 3
@@ -45,6 +52,15 @@ bool blocks[2];    /* It has fenced its peer without Linode. */
 bool ahead[2], fenced[2], has_claim[2];
 bool reclaimed[2]; /* It has told a rebuilt admin1 that it still holds its claim. */
 bool late_claim[2], late_release[2]; /* Requests that timed out and may still arrive. */
+
+#ifdef RETIREMENT
+bool retired;      /* admin1 says so to each guard that asks. */
+bool closed[2];    /* It has run the script: no client reaches it. Its pair goes on as before. */
+bool must_know[2]; /* It has heard of the retirement, or has booted while it could have asked. */
+#define has_clients(n) (!closed[n])
+#else
+#define has_clients(n) true
+#endif
 
 /* What a node has done of a procedure with several steps. It follows one at a time. */
 mtype = { idle, promoting_alone, promoting_beside, waiting_again, compared };
@@ -95,6 +111,9 @@ inline cut_power(n) {
 #ifndef NO_CATCH_UP_AFTER_RESTART
   complete[n] = writer[n];
 #endif
+#ifdef NO_SAVED_RETIREMENT
+  closed[n] = false;
+#endif
   paused[n] = false;
   writer[n] = false;
   alone[n] = false;
@@ -103,6 +122,18 @@ inline cut_power(n) {
   has_claim[n] = false;
   blocks[n] = false;
   step[n] = idle
+}
+
+/* The guard looks at the record before Corosync starts. */
+inline boot() {
+  off[me] = false;
+#ifdef RETIREMENT
+  must_know[me] = must_know[me] || (retired && reaches_admin(me));
+#ifndef NO_LOOK_AT_BOOT
+  closed[me] = closed[me] || (retired && reaches_admin(me));
+#endif
+#endif
+  crashed[me] = false
 }
 
 inline claim() {
@@ -124,7 +155,10 @@ proctype node(bit me) {
 end:
   do
   /* A client's write is acknowledged. */
-  :: d_step { runs(me) && writer[me] && (alone[me] || replicates_to(peer)) ->
+  :: d_step { runs(me) && writer[me] && has_clients(me) && (alone[me] || replicates_to(peer)) ->
+#ifdef RETIREMENT
+       assert(!must_know[me]);
+#endif
        assert(!lacks[me]);
        assert(!can_acknowledge(peer));
        if
@@ -132,6 +166,11 @@ end:
        :: else -> lacks[peer] = false; unapplied[peer] = has_relay_log
        fi }
   :: d_step { runs(me) && unapplied[me] -> unapplied[me] = false }
+
+#ifdef RETIREMENT
+  /* The guard hears it from admin1, or the bot reaches the node, which it may do whether admin1 is there or not. */
+  :: d_step { runs(me) && retired && !closed[me] -> closed[me] = true; must_know[me] = true }
+#endif
 
   /* A standby compares itself with the writer, and catches up. Then the writer replicates from it, too. */
   :: d_step { is_idle && connected && !writer[me] && writer[peer] && may_replicate ->
@@ -213,10 +252,10 @@ end:
   :: d_step { may_fail(POWER) && !off[me] -> faults++; cut_power(me) }
   :: d_step { may_fail(PAUSE) && runs(me) -> faults++; paused[me] = true }
   :: d_step { may_fail(ISOLATION) && !isolated[me] -> faults++; isolated[me] = true }
-  :: d_step { off[me] -> off[me] = false; crashed[me] = false }
+  :: d_step { off[me] -> boot() }
   /* Crash recovery rolls back the last commits, and acknowledged ones may be among them. The peer must have those for good. */
   :: d_step { off[me] && crashed[me] && has_successor ->
-       assert(!lacks[peer] && !unapplied[peer]); lacks[me] = true; off[me] = false; crashed[me] = false }
+       assert(!lacks[peer] && !unapplied[peer]); lacks[me] = true; boot() }
   :: d_step { paused[me] -> paused[me] = false }
   :: d_step { isolated[me] -> isolated[me] = false }
   od
@@ -229,6 +268,9 @@ init {
 end:
   do
   :: d_step { may_fail(LINK) && !link_down -> faults++; link_down = true }
+#ifdef RETIREMENT
+  :: d_step { !retired && !admin_down -> retired = true }
+#endif
   :: d_step { link_down -> link_down = false }
   :: d_step { may_fail(ADMIN) && !admin_down -> faults++; admin_down = true }
   :: d_step { admin_down -> admin_down = false }

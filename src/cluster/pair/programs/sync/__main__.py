@@ -27,7 +27,8 @@ def create_guard(path: Path) -> Guard:
     probe = WriteProbe(data)
     is_disk = "disk" in settings
     replica = Disk(settings["disk"], address, folder, probe) if is_disk else Database(name, address, settings["peer_account"], folder, data, probe)
-    return Guard(name, settings["peer"], address, settings["reset_command"], folder, replica, Client(**settings["admin"]))
+    reset, retire = settings["reset_command"], settings["retire_command"]
+    return Guard(name, settings["peer"], address, reset, retire, folder, replica, Client(**settings["admin"]))
 
 
 def serve_agent(guard: Guard, connection: socket.socket) -> None:

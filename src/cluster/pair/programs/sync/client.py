@@ -7,7 +7,7 @@ import ssl
 from dataclasses import dataclass
 from typing import cast
 
-from .record import HAND_OVER_HEADER, READING_REQUESTS, Record, Refused
+from .record import HAND_OVER_HEADER, READING_REQUESTS, RETIRED_HEADER, Record, Refused
 
 # The name in the certificate of admin1. Web servers have certificates of the same authority.
 SERVICE_NAME = "Qnetd Server"
@@ -35,6 +35,8 @@ class Client:
     authority: str
     # By the last answer.
     handed_over: str | None = None
+    # By any answer so far.
+    is_retired: bool = False
 
     def ask(self, request: str, version: str = "") -> Record:
         """Returns the record after the request. Raises Refused or Unavailable."""
@@ -64,6 +66,7 @@ class Client:
             response = connection.getresponse()
             if response.status == 200:
                 self.handed_over = response.getheader(HAND_OVER_HEADER)
+                self.is_retired |= response.getheader(RETIRED_HEADER) is not None
             return response.status, response.read()
         finally:
             connection.close()

@@ -5,6 +5,7 @@ Timeouts decide when the guard asks, never what is allowed.
 """
 import contextlib
 import dataclasses
+import math
 import subprocess
 import time
 from collections.abc import Sequence
@@ -18,6 +19,8 @@ from .replica import Replica, try_role_lock
 
 # Seconds between two requests to boot the peer that this node waits for.
 BOOT_SECONDS = 300
+# Seconds for one attempt to retire this node, and before the next. systemd kills a guard that is silent for 40 s.
+RETIRE_SECONDS = 10
 
 
 @dataclasses.dataclass
@@ -26,6 +29,7 @@ class Guard:
     peer: str
     peer_address: str
     reset_command: Sequence[str]
+    retire_command: Sequence[str]
     folder: Path
     replica: Replica
     admin: Client
@@ -35,6 +39,7 @@ class Guard:
         self.error: str | None = None
         self.is_complete = False
         self.boot_due = 0.0
+        self.retire_due = 0.0
         self.has_claim = Flag(self.folder / "claimed")
         self.has_joined = Flag(self.folder / "joined")
         self.blocks_peer = Flag(self.folder / "blocks-peer")
@@ -48,9 +53,21 @@ class Guard:
             self.error = str(error)
             raise
         self.error = None
+        if self.admin.is_retired and time.monotonic() >= self.retire_due:
+            self.retire()
         if request not in READING_REQUESTS:
             print(f"admin1 accepted “{request}”; ahead: {', '.join(self.record.ahead) or 'neither node'}", flush=True)
         return self.record
+
+    def retire(self) -> None:
+        """Runs before the guard acts on the answer that brought the news. The pair then goes on by its usual rules, without clients."""
+        print("admin1 says that this node is retired: closing it for good", flush=True)
+        try:
+            subprocess.run(self.retire_command, check=True, timeout=RETIRE_SECONDS)
+            self.retire_due = math.inf
+        except (OSError, subprocess.SubprocessError) as error:
+            print(f"This node is not fully retired, and tries again in {RETIRE_SECONDS} s: {error}", flush=True)
+            self.retire_due = time.monotonic() + RETIRE_SECONDS
 
     def claim(self, request: str = "claim") -> None:
         since = self.ask(request).ahead[self.name]

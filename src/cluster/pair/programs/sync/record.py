@@ -8,6 +8,8 @@ from typing import Literal, NotRequired, TypedDict
 READING_REQUESTS = ("read", "ready")
 # Names the node that has handed over. It is not in the record, because guards refuse one with a field that they do not know.
 HAND_OVER_HEADER = "Nonet-Handed-Over"
+# Says that other machines have taken over the cluster. It is a header for the same reason.
+RETIRED_HEADER = "Nonet-Retired"
 
 
 class Refused(Exception):

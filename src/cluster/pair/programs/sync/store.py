@@ -18,6 +18,10 @@ class Store:
         self.folder = folder
         self.lock = threading.Lock()
 
+    def is_retired(self) -> bool:
+        """Whether `retire` has left its file beside the records. No request of a node changes that."""
+        return (self.folder / "retired").exists()
+
     @contextlib.contextmanager
     def edit(self, pair: str, nodes: Sequence[str]) -> Iterator[Record]:
         """Changes are on the disk when the block ends. An exception discards them."""
