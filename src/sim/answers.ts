@@ -43,6 +43,7 @@ import {
 } from "./sites.ts";
 import { readLoad } from "./load.ts";
 import { sampleAnswers, trafficAt } from "./traffic.ts";
+import { formatPosition, transactionsOf } from "./transactions.ts";
 
 const secondsNow = (): number => Math.floor(Date.now() / 1000);
 
@@ -123,7 +124,12 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
     const [{ moment } = {}] = statesOf(simulated, name, "restored databases");
     const at = typeof moment === "number" ? moment : secondsNow();
     const rows = { "site.nonet_status": 2 };
-    return { id: "simulated", moment: "counted", until: at, copied: at, rows, differences: [] };
+    const position = formatPosition(transactionsOf(simulated));
+    return { id: "simulated", moment: "counted", until: at, position, copied: at, rows, differences: [] };
+  },
+  "restored backup start": (simulated, { name }) => {
+    const [{ moment } = {}] = statesOf(simulated, name, "restored storage");
+    return typeof moment === "number" ? moment : secondsNow();
   },
   "database then": () => "0",
   "exact dump": () => true,

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { convergeNode, readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node, PairRole } from "../../../src/core/cluster/cluster.ts";
 import type { RestoringCluster } from "../../../src/core/cluster/backup-access.ts";
+import type { RecoveryPoint } from "../../../src/core/cluster/generation.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { minuteMs } from "../../../src/core/util/time-units.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
@@ -12,7 +13,7 @@ import {
   restoredPoint,
   RestoredPoint,
 } from "../../../src/features/backups/ops/restored-databases.ts";
-import { restoredStorage } from "../../../src/features/backups/ops/restored-files.ts";
+import { restoredBackupStart, restoredStorage } from "../../../src/features/backups/ops/restored-files.ts";
 import { findActiveNode } from "../../steps/pair/active-nodes.ts";
 import { toStepOutcome } from "../../steps/converge-step.ts";
 import { findNode } from "../../steps/load-cluster.ts";
@@ -23,11 +24,14 @@ import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progre
 
 type RestoreTarget = Pick<RestoringCluster, "id" | "moment">;
 
+/** The restore point of the databases, and how far databases and files reach together. */
+export type RestoredData = RestoredPoint & { readonly recoveryPoint: RecoveryPoint };
+
 /**
- * Restores the data of all sites to databases and storage that are still empty. Returns the recovery point of the
- * databases.
+ * Restores the data of all sites to databases and storage that are still empty. Where an earlier version has done a
+ * step, the recovery point has the earliest position or time, so that it never promises too much.
  */
-export async function restoreData(run: Run, cluster: Cluster, { id, moment }: RestoreTarget): Promise<RestoredPoint> {
+export async function restoreData(run: Run, cluster: Cluster, { id, moment }: RestoreTarget): Promise<RestoredData> {
   const db = await findActive(run, cluster, "db");
   const nfs = await findActive(run, cluster, "nfs");
   const server = (running: boolean) => desiredItem(restoredDatabases, { moment, id, running, skipsDamaged: true });
@@ -51,17 +55,41 @@ export async function restoreData(run: Run, cluster: Cluster, { id, moment }: Re
     );
     return point;
   });
-  const storage = desiredItem(restoredStorage, { moment, restored: true });
-  const files = restoreStep(run, cluster, nfs, nodeStep(nfs, "restore files", "Restore the files"), storage);
+  const files = restoreStorage(run, cluster, nfs, moment);
   await run.parallel<Promise<unknown>, unknown>([databases, files], (lane) => lane);
-  return databases;
+  const point = await databases;
+  return { ...point, recoveryPoint: { databases: point.until, position: point.position ?? "", files: await files } };
+}
+
+const outcomes = { changed: "Done.", unchanged: "This was already done." };
+
+/** Restores the files of all sites, and returns the second at which their backup began. */
+async function restoreStorage(run: Run, cluster: Cluster, nfs: Node, moment: RestoreTarget["moment"]): Promise<number> {
+  // Earlier versions stored counts as the value, or nothing.
+  const value = z.object({ began: z.int() }).catch({ began: 0 });
+  const { began } = await run.step(
+    { ...nodeStep(nfs, "restore files", "Restore the files"), value },
+    async (context) => {
+      const result = await convergeData(
+        context,
+        cluster,
+        nfs,
+        desiredItem(restoredStorage, { moment, restored: true }),
+      );
+      return {
+        ...toStepOutcome(result, outcomes),
+        value: { began: await readFact(context, cluster, nfs, restoredBackupStart) },
+      };
+    },
+  );
+  return began;
 }
 
 async function restoreStep(run: Run, cluster: Cluster, node: Node, step: StepName, item: DesiredItem): Promise<void> {
   // Earlier versions stored counts as the value.
   await run.step({ ...step, value: z.unknown() }, async (context) => {
     const result = await convergeData(context, cluster, node, item);
-    return toStepOutcome(result, { changed: "Done.", unchanged: "This was already done." });
+    return toStepOutcome(result, outcomes);
   });
 }
 

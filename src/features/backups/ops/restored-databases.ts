@@ -36,6 +36,8 @@ export const RestoredPoint = z.object({
   moment: RestoredMoment,
   /** Everything written before this second is restored, and nothing later. */
   until: z.int(),
+  /** GTID position of what is restored; programs of earlier versions do not tell it. */
+  position: z.string().optional(),
   /** Time of the backup that the restore started from. */
   copied: z.int(),
   /** Row counts recorded with that backup, by table names such as `site_shop.orders`. */

@@ -111,3 +111,16 @@ export const restoredStorage = operation({
   parse: (output, wants) => wants.map((want) => ({ ...want, restored: output.trim() === String(want.moment) })),
   apply: ({ moment }) => [runScript(watchProgress(restoreFiles("all", String(moment))))],
 });
+
+/**
+ * The second since 1970 at which the backup began that `restoredStorage` has brought: it has every file that was written
+ * before. 0 if older programs have restored it, which do not note that.
+ */
+export const restoredBackupStart: Fact<number> = {
+  name: "restored backup start",
+  script: sh`! grep -qs print_began ${`${backupTools}/restore_files.py`} || ${includeScript(restoreFiles("began"))}`,
+  parse(output) {
+    if (!/^\d*$/.test(output.trim())) throw unreadableFactError(`“${output.trim()}” is not a time.`);
+    return Number(output.trim());
+  },
+};

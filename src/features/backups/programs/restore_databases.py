@@ -15,7 +15,7 @@ from datetime import datetime, timezone
 from typing import Any
 
 from fetched_log import NewHole, fetch_log
-from nonet.gtid import Position, has_transaction, is_within, parse_position
+from nonet.gtid import Position, format_position, has_transaction, is_within, parse_position
 from nonet.mariadb import DatabaseError
 from repository import BackupError, NoRestorePoint, Repository, start_job
 from restored_server import RestoredServer
@@ -183,6 +183,7 @@ def restore(repository, server, moment, run):
             "id": run,
             "moment": moment if moment in ("latest", "counted") else int(moment),
             "until": choice.until,
+            "position": format_position(choice.copy.position | brought),
             "copied": choice.copy.at,
             "rows": record["rows"],
             "differences": differences,

@@ -6,6 +6,7 @@ Brings files of sites back from the backups, on the node that has the storage:
   restore_files.py SETTINGS version MOMENT SITE LINK              prints the database that visitors got then
   restore_files.py SETTINGS all MOMENT                            everything, into a storage without files of sites
   restore_files.py SETTINGS look [SITE NAME]                      prints which moment the storage shows, or the name of a copy if it is there
+  restore_files.py SETTINGS began                                 prints when the backup began from which everything came
 MOMENT is in seconds since 1970; for everything also `latest`. The database is told by the number of its version.
 """
 
@@ -22,8 +23,9 @@ from file_backups import FileBackups, Source, move_missing, remove
 from file_changes import PROGRAM, Changes, Comparison, list_later, list_living
 from repository import BackupError, Repository
 
-# An attribute of the storage.
+# Attributes of the storage.
 MOMENT = "user.nonet.moment"
+BEGAN = "user.nonet.began"
 # Of the files that cannot come back exactly, a plan names so many.
 MOST_NAMED = 5
 
@@ -143,6 +145,8 @@ def restore_all(settings, moment):
         for source, changes in steps:
             backups.apply(source, changes, f"{work}.part")
         backups.damaged.save(backups.repository.state)
+        # Here, because a restore that goes on after an interruption may find a newer backup than the one that it has brought.
+        os.setxattr(storage, BEGAN, backups.records[0].get("began", "0").encode())
         os.rename(f"{work}.part", work)
     # A cluster with its single site alone has no such folder.
     for site in glob.glob(f"{work}/sites/*"):
@@ -152,12 +156,20 @@ def restore_all(settings, moment):
     shutil.rmtree(work)
 
 
+def read_attribute(storage: str, name: str) -> str:
+    try:
+        return os.getxattr(storage, name).decode()
+    except OSError:
+        return ""
+
+
+def print_began(settings: str) -> None:
+    print(read_attribute(Repository(settings).settings["folder"], BEGAN))
+
+
 def look(settings, site=None, name=None):
     storage = Repository(settings).settings["folder"]
-    try:
-        moment = os.getxattr(storage, MOMENT).decode()
-    except OSError:
-        moment = ""
+    moment = read_attribute(storage, MOMENT)
     print(moment if site is None else name if os.path.isdir(f"{storage}/sites/.copies/{site}/{name}") else "")
 
 
@@ -170,6 +182,7 @@ if __name__ == "__main__":
             "version": print_database,
             "all": restore_all,
             "look": look,
+            "began": print_began,
         }
         commands[command](path, *rest)
     except BackupError as error:
