@@ -32,11 +32,12 @@ export const status = playbook({
     const { verdict, lines, next } = ok ? describeWell(name, health) : describeProblems(health);
     const text = [
       ...lines,
-      ...remainingFindings(findings),
+      // What is wrong with each node only repeats that its region does not answer.
+      ...(health.region.length > 0 ? health.region : remainingFindings(findings)),
       ...health.locks,
       ...describeBookings(health.booked),
-      ...health.backups,
       ...health.generations,
+      ...(health.region.length > 0 ? [] : health.backups),
       ...summarizeMissingSafeguards(health.missing).map((line) => `${line} nonet doctor says what to do.`),
     ];
     if (health.failovers !== undefined) text.push(health.failovers.sentence);
@@ -92,9 +93,9 @@ function describeWell(name: string, { drawing, drained, alerts: [worst, ...other
 }
 
 /** The cause comes first, and its consequences below. */
-function describeProblems({ rows, verdict, incident, next = [] }: Health) {
+function describeProblems({ rows, verdict, incident, region, next = [] }: Health) {
   const problems = rows.flatMap(({ findings }) => findings).filter(({ level }) => level !== "note");
-  const lines = incident !== undefined && problems.length > 1 ? [verdict] : [];
+  const lines = incident !== undefined && region.length === 0 && problems.length > 1 ? [verdict] : [];
   return { verdict: incident ?? verdict, lines, next };
 }
 

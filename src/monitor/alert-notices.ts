@@ -48,6 +48,8 @@ export function formatTimeline(lines: readonly string[]): Pick<NoticeInput, "tim
 export function describeRecovery({ cluster, sites = [] }: ClusterObservation, incident: Incident): string {
   const cause = findRootCause(incident);
   const { node, role, site } = cause;
+  const { regions } = cluster.blueprint;
+  if (cause.kind === "region" && cause.detail !== regions.cluster) return `the cluster works in ${regions.cluster}`;
   if (role !== undefined && node !== undefined && cluster.nodes.every(({ name }) => name !== node))
     return `${node} was removed`;
   const state = sites.find((one) => one.site === site)?.state;

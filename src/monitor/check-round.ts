@@ -40,6 +40,11 @@ import { nodesToSkip } from "./node-timeouts.ts";
 import { checkFailedReadings } from "./failed-readings.ts";
 import type { MonitorState, CheckRoundContext, ResponseTimes } from "./monitor-state.ts";
 import { summarizeFeatures } from "./monitored-feature.ts";
+import { checkRegion } from "../cluster/health/region/check-region.ts";
+import { closeAlerts } from "./close-alerts.ts";
+import { followGeneration } from "./follow-generation.ts";
+import { followRegion, isPartOfOutage } from "./region-outage.ts";
+import { widenSilence } from "./widen-silence.ts";
 import { moveNotice } from "./alert-notices.ts";
 
 export interface CheckRoundResult {
@@ -70,16 +75,19 @@ async function observe(
   const due = listRechecks(possible, { ...before, schedules: last }, runs)[0] ?? nextDueCheck(possible, last, began);
   const surveying = context.features.find((feature) => feature.createSiteSurvey !== undefined);
   const survey = await surveying?.createSiteSurvey?.(context, cluster, before.siteHealth);
-  const [earlyReply, external, replies, spotted] = await Promise.all([
+  const [earlyReply, external, answers, spotted] = await Promise.all([
     provider.ask(cluster, signal, suspected.length > 0),
     queryOtherSources(context, cluster, due),
     queryNodes(context, cluster, { resting: skipped, suspected, due, before, survey: wasUnsure ? undefined : survey }),
     wasUnsure ? survey?.spotCheck(suspected) : undefined,
   ]);
+  const isNew = answers.some(
+    ({ observation: { node, failure } }) => failure !== null && !before.silent.includes(node.name),
+  );
+  const replies = isNew ? await widenSilence(context, cluster, answers) : answers;
   const isComplete = replies.every(({ tookMs }) => tookMs !== null);
   const observations = replies.map(({ observation }) => observation);
   const silent = observations.flatMap(({ node, failure }) => (failure === null ? [] : [node.name]));
-  const isNew = silent.some((name) => !before.silent.includes(name));
   // The confirmation of a failure does not wait for pages that hang.
   const isHurried = isNew || wasUnsure;
   const [latest, sites = []] = await Promise.all([
@@ -98,10 +106,11 @@ async function observe(
 export async function runCheckRound(
   context: CheckRoundContext,
   cluster: Cluster,
-  before: MonitorState,
+  stored: MonitorState,
 ): Promise<CheckRoundResult> {
   const { services } = context;
   const began = services.clock.now();
+  const before = followGeneration(stored, cluster, began);
   const changesBefore = await context.changes();
   const busyBefore = activeRun(changesBefore) !== undefined;
   // After a run, all periodic checks are due.
@@ -116,9 +125,12 @@ export async function runCheckRound(
   const changes = busyBefore ? changesBefore : await context.changes();
   const run = activeRun(changes);
   const explainedBy = run?.command ?? null;
+  const trouble = await checkRegion(context, observation, explainedBy);
   await yieldToEventLoop();
   const now = services.clock.now();
-  const moves = checkRoleMoves(observation, before.homes, { now, changes });
+  // Pairs that start anew choose their active nodes anew, which is no failover.
+  const homes = before.alerts["region"]?.open === true || trouble?.code === "moving" ? {} : before.homes;
+  const moves = checkRoleMoves(observation, homes, { now, changes });
   const unreachable = [...silent, ...before.silent];
   const { name } = cluster.blueprint;
   const status = checkConsistency(observation);
@@ -142,12 +154,25 @@ export async function runCheckRound(
     asked: [...times.keys()],
     run,
   });
-  const { memory, transitions } = updateAlerts(before.alerts, result, { ...circumstances, isOver });
-  const round = { ...circumstances, observation, found: result.alerts, memory, transitions };
-  const { incidents, repairs, ...notices } = reportIncidents(before.incidents, round);
+  const region = followRegion(before.regionOutage, result, {
+    observation,
+    trouble,
+    states: before.alerts,
+    run: explainedBy,
+    now,
+  });
+  const { transitions, ...updated } = updateAlerts(before.alerts, region.result, { ...circumstances, isOver });
+  const { alerts: memory, incidents: earlier } = closeReplaced(
+    { alerts: updated.memory, incidents: before.incidents },
+    transitions,
+    region.isHandedOver === true,
+    now,
+  );
+  const round = { ...circumstances, observation, found: region.result.alerts, memory, transitions };
+  const { incidents, repairs, ...notices } = reportIncidents(earlier, round);
   const snapshot = isComplete ? createSnapshot(observation, now) : before.snapshot;
   const outage = describeOutage(observation);
-  const isUnsure = isNew || isUncertain(memory, silent);
+  const isUnsure = isNew || (region.outage?.endedAt !== null && trouble === undefined && isUncertain(memory, silent));
   const state: MonitorState = {
     alerts: memory,
     homes: moves.homes,
@@ -156,6 +181,8 @@ export async function runCheckRound(
     isUnsure,
     snapshot,
     ...lost,
+    generation: before.generation,
+    regionOutage: region.outage,
     schedules: hastenDiskCheck(periodic.schedules, transitions),
     explained: explainedBy !== null,
     siteHealth: visitors.health,
@@ -190,6 +217,19 @@ export async function runCheckRound(
   // The result of a run waits for the rechecks, of which a round takes one.
   const isHurried = isUnsure || (due !== undefined && rechecks.length > 0 && !rechecks.includes(due));
   return { kept, samples: [...metricSamples(observation, times), ...periodic.samples], isHurried };
+}
+
+/** The alert of a region replaces those about its nodes and sites, and they replace it if the region returns without the cluster. */
+function closeReplaced(
+  memory: Parameters<typeof closeAlerts>[0],
+  transitions: readonly AlertTransition[],
+  isHandedOver: boolean,
+  now: number,
+) {
+  if (isHandedOver)
+    return closeAlerts(memory, ({ kind }) => kind === "region", "other cards say what is still wrong", now);
+  const raised = transitions.find(({ kind, alert }) => kind === "raise" && alert.kind === "region");
+  return raised === undefined ? memory : closeAlerts(memory, isPartOfOutage, raised.alert.title, now);
 }
 
 async function alertContext({ mutes }: CheckRoundContext, now: number, runs: readonly ChangingRun[]) {

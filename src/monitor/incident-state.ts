@@ -29,6 +29,8 @@ export interface IncidentState extends Incident {
   readonly servedAt?: number;
   /** Why an alert ended although nothing was repaired: `alice drained db2`. */
   readonly closedBecause?: string;
+  /** Its alerts no longer apply, so nothing is left to wait for. */
+  readonly isObsolete?: boolean;
   /** What its card says; `null` before it has one. */
   readonly shown: {
     readonly urgency: Urgency;
@@ -89,7 +91,8 @@ function placeAlert(
 ): IncidentState[] {
   // A muted card must not hide what people have not muted.
   const candidates = incidents.filter(
-    ({ key, history }) => !muted(key) || (alert.severity !== "critical" && listCauses(alert, history).length > 0),
+    ({ key, history, isObsolete }) =>
+      isObsolete !== true && (!muted(key) || (alert.severity !== "critical" && listCauses(alert, history).length > 0)),
   );
   const own = candidates.find(({ key, members }) => key === alert.key || members.includes(alert.key));
   const home = own ?? findIncident(alert, candidates, now, unserved);

@@ -1,3 +1,4 @@
+import type { RegionOutage } from "./region-outage.ts";
 import type { NodeLosses } from "../cluster/health/alerts/lost-nodes.ts";
 import type { SiteHealth } from "../core/monitoring/site-health.ts";
 import { beginIncident, type IncidentState } from "./incident-state.ts";
@@ -36,6 +37,9 @@ export interface MonitorState {
   readonly hintedAt: number;
   readonly siteHealth: readonly SiteHealth[];
   readonly snapshot: ClusterSnapshot | null;
+  /** The generation of the machines that all this is about; `null` before the first round. */
+  readonly generation: number | null;
+  readonly regionOutage: RegionOutage | null;
 }
 
 export const initialMonitorState: MonitorState = {
@@ -54,6 +58,8 @@ export const initialMonitorState: MonitorState = {
   hintedAt: 0,
   siteHealth: [],
   snapshot: null,
+  generation: null,
+  regionOutage: null,
 };
 
 /** Completes what earlier versions stored: their alerts have only a key, and each that was reported has a card of its own. */

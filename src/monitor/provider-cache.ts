@@ -1,3 +1,4 @@
+import { generationOf } from "../core/cluster/generation.ts";
 import type { Cluster } from "../core/cluster/cluster.ts";
 import type { Observed } from "../core/cluster/fact.ts";
 import type { Services } from "../core/run/services.ts";
@@ -19,17 +20,23 @@ export interface ProviderCache {
 }
 
 export function createProviderCache(services: Pick<Services, "cloud" | "clock">): ProviderCache {
-  const cached = new Map<string, { readonly at: number; readonly value: ProviderObservation }>();
+  const cached = new Map<
+    string,
+    { readonly at: number; readonly generation: number; readonly value: ProviderObservation }
+  >();
   return {
     async ask(cluster, signal, urgent) {
       const { name } = cluster.blueprint;
       const now = services.clock.now();
+      const generation = generationOf(cluster.blueprint);
+      // An answer about the addresses of other machines says nothing about these.
+      if (cached.get(name)?.generation !== generation) cached.delete(name);
       const last = cached.get(name);
       if (last !== undefined && !urgent && now - last.at < everyMs) return { known: true, value: last.value };
       const observed = await observeWithin(signal, timeoutMs, (context) =>
         queryProvider({ ...context, services }, cluster),
       );
-      if (observed.known) cached.set(name, { at: now, value: observed.value });
+      if (observed.known) cached.set(name, { at: now, generation, value: observed.value });
       else if (last !== undefined && now - last.at < staleMs) return { known: true, value: last.value };
       return observed;
     },

@@ -1,5 +1,5 @@
 import { activeAlerts } from "../cluster/health/alerts/alert-state.ts";
-import { findScope } from "../core/monitoring/alert-kinds.ts";
+import { isAboutRoles } from "../core/monitoring/alert-kinds.ts";
 import type { ChangingRun } from "../core/monitoring/monitoring.ts";
 import type { MonitorState } from "./monitor-state.ts";
 
@@ -17,7 +17,7 @@ export function findRecovery(
   now: number,
 ): number | undefined {
   const open = listProblems(after);
-  if (open.some((alert) => findScope(alert) === "role")) return undefined;
+  if (open.some(isAboutRoles)) return undefined;
   if (listProblems(before).some(({ key }) => open.every((alert) => alert.key !== key))) return now;
   if (after.lastRunEnd === before.lastRunEnd) return undefined;
   return runs.find(({ endedAt }) => endedAt === after.lastRunEnd)?.beganAt;

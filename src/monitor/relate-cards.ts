@@ -4,7 +4,7 @@ import type { ClusterObservation } from "../cluster/observation/observation.ts";
 import { isRoleServed } from "../cluster/observation/serving.ts";
 import type { Role } from "../core/cluster/cluster.ts";
 import type { SuggestedCommand } from "../core/command/action.ts";
-import { findScope } from "../core/monitoring/alert-kinds.ts";
+import { isAboutRoles } from "../core/monitoring/alert-kinds.ts";
 import { summarizeAlerts } from "../core/monitoring/standing.ts";
 import type { IncidentCard } from "./incident-card.ts";
 
@@ -18,7 +18,8 @@ interface CardOfIncident {
 /** Pairs need the vote of the admin node, and a web server is only admitted once it serves pages. */
 const repairOrder: readonly Role[] = ["admin", "nfs", "db", "lb", "web"];
 
-function isUnserved(observation: ClusterObservation, { incident }: CardOfIncident): boolean {
+function isUnserved(observation: ClusterObservation, { incident, alerts }: CardOfIncident): boolean {
+  if (alerts.some(({ kind }) => kind === "region")) return true;
   const role = findTroubledRole(incident);
   return role !== undefined && isRoleServed(observation, role) === false;
 }
@@ -29,7 +30,7 @@ function sortByPressure<T extends CardOfIncident>(observation: ClusterObservatio
     (isUnserved(observation, one) ? 0 : repairOrder.length) +
     repairOrder.findIndex((role) => role === findTroubledRole(one.incident));
   return all
-    .filter(({ alerts }) => alerts.some((alert) => findScope(alert) === "role" && alert.severity !== "info"))
+    .filter(({ alerts }) => alerts.some((alert) => isAboutRoles(alert) && alert.severity !== "info"))
     .toSorted((a, b) => rank(a) - rank(b));
 }
 
@@ -51,9 +52,7 @@ export function relateCards<T extends CardOfIncident>(observation: ClusterObserv
   const outage = pressing.find((one) => isUnserved(observation, one));
   return all.map((own) => {
     const { card, alerts } = own;
-    const others = pressing
-      .filter((one) => one !== own)
-      .flatMap((one) => one.alerts.filter((alert) => findScope(alert) === "role"));
+    const others = pressing.filter((one) => one !== own).flatMap((one) => one.alerts.filter(isAboutRoles));
     if (others.length === 0 || alerts.length === 0) return own;
     const cause = outage === own ? undefined : outage;
     const [first] = cause === undefined ? [] : findRepair(cause);

@@ -69,7 +69,7 @@ export function reportIncidents(before: readonly IncidentState[], round: Round) 
   const reports = relateCards(observation, cards).map(({ incident, states, card }): Report => {
     const isSettling =
       findTroubledRole(incident) !== undefined && incident.history.length > 1 && now - incident.changedAt < settlingMs;
-    if (incident.members.length > 0 || isSettling || unsettled.has(incident))
+    if (incident.isObsolete !== true && (incident.members.length > 0 || isSettling || unsettled.has(incident)))
       return reportOpen(incident, states, card, round);
     return { resolved: incidentResolution(observation, incident) };
   });
@@ -170,7 +170,8 @@ function findUrgency(observation: ClusterObservation, incident: IncidentState, s
   return isEmergency ? "emergency" : "critical";
 }
 
-const hashCard = ({ title, impact, text, diff, next, facts = [], wait }: IncidentCard): string =>
-  sha256(
-    JSON.stringify([title, impact, text, diff, next?.command, wait === null ? facts.map(([name]) => name) : facts]),
-  ).slice(0, 12);
+function hashCard({ kind, title, impact, text, diff, next, facts = [], wait }: IncidentCard): string {
+  // The values of facts are kept up to date only where people decide by them whether to go on waiting.
+  const shown = wait === null && kind !== "region" ? facts.map(([name]) => name) : facts;
+  return sha256(JSON.stringify([title, impact, text, diff, next?.command, shown])).slice(0, 12);
+}

@@ -6,7 +6,13 @@ import { describeLock } from "../../../src/core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "../../../src/core/cards/drawing.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
 import { Table } from "../../../src/core/cards/table.ts";
-import { findWorstLevel, isFine, summarizeFindings, type Finding } from "../../../src/cluster/observation/finding.ts";
+import {
+  degraded,
+  findWorstLevel,
+  isFine,
+  summarizeFindings,
+  type Finding,
+} from "../../../src/cluster/observation/finding.ts";
 import { topologyDrawing } from "../../../src/cluster/health/consistency/drawing.ts";
 import { clusterConsistency } from "../../../src/cluster/health/consistency/rows.ts";
 import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
@@ -18,13 +24,15 @@ import { findSiteHelp } from "../../../src/features/hosting/availability/checks/
 import { observeWithSites } from "../../../src/features/hosting/availability/checks/survey-sites.ts";
 import { listOpenProblems, type ActiveAlert, type CheckRound } from "../../../src/core/monitoring/monitoring.ts";
 import { formatDuration, formatUtcTime } from "../../../src/core/util/format.ts";
-import { ConsistencyRow, type ClusterObservation } from "../../../src/cluster/observation/observation.ts";
+import { ConsistencyRow, createRow, type ClusterObservation } from "../../../src/cluster/observation/observation.ts";
 import {
   alertKeyOf,
   diskSpaceRows,
   helpfulCommands,
   leftOutRows,
 } from "../../../src/cluster/health/alerts/consistency.ts";
+import { checkRegion } from "../../../src/cluster/health/region/check-region.ts";
+import type { Alert } from "../../../src/cluster/observation/alert.ts";
 import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
 import { leftOut } from "../../../src/cluster/web/ops/facts/left-out.ts";
@@ -58,6 +66,8 @@ export const Health = z.object({
   missing: z.array(Safeguard).default([]),
   /** For people: whether the site is up, the cause, and what it risks. */
   incident: z.string().exactOptional(),
+  /** A line for what each source sees of a region that does not answer. */
+  region: z.array(z.string()).default([]),
   sites: z.array(SiteHealth).readonly().default([]),
   /** Titles of the alerts that are open, the worst first. */
   alerts: z.array(z.string()).default([]),
@@ -85,7 +95,12 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     readMissingSafeguards(services, name),
     describeGenerations(context, name),
   ]);
+  const round = await services.monitor.round(name);
+  const region = (await checkRegion(context, observation, round?.explainedBy ?? null))?.alert;
   const rows = [
+    ...(region === undefined
+      ? []
+      : [createRow({ key: region.key, what: "region", findings: [degraded(region.title)] })]),
     ...clusterConsistency(observation),
     ...diskSpaceRows(observation),
     ...leftOutRows(observation),
@@ -97,9 +112,8 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
   const now = services.clock.now();
   const drawing = topologyDrawing(observation, rows, now);
   const all = rows.flatMap((row) => row.findings);
-  const round = await services.monitor.round(name);
   const since = describeSince(rows, round, now);
-  const cause = findCause(observation);
+  const cause = region ?? findCause(observation);
   const site = describeSite(observation);
   const level = findWorstLevel(all) === "split" ? "split" : "degraded";
   const value = {
@@ -109,7 +123,8 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     booked,
     drawing,
     glance: nodeTable(drawing, observation.observations),
-    next: isFine(all) ? [] : chooseHelp(observation),
+    next: isFine(all) ? [] : chooseHelp(observation, region),
+    region: (region?.facts ?? []).map(([source, view]) => `${source}: ${view}.`),
     sites: observation.sites,
     ...(cause && { incident: `${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
     // What was just seen of the sites counts, not what monitoring has yet to take back.
@@ -126,7 +141,8 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
 }
 
 /** A repair of the nodes comes before a look at the sites, whose failure may follow from it. */
-function chooseHelp(observation: ClusterObservation): SuggestedCommand[] {
+function chooseHelp(observation: ClusterObservation, region: Alert | undefined): SuggestedCommand[] {
+  if (region !== undefined) return region.next == null ? [] : [region.next];
   const { name } = observation.cluster.blueprint;
   const help = helpfulCommands(observation);
   if (help.some(({ command }) => !command.startsWith("/inspect "))) return help;
@@ -160,6 +176,7 @@ function describeSince(
 
 /** The alert of an unreachable node stands for all that is unknown about it. */
 const findAlertKeys = (row: Pick<ConsistencyRow, "key">, finding: Finding): string[] => {
+  if (row.key === "region") return [row.key];
   const key = finding.level === "unknown" && row.key.startsWith("node ") ? `${row.key} gone` : alertKeyOf(row, finding);
   return key === undefined ? [] : [key];
 };

@@ -34,6 +34,7 @@ const lacksMail = { but: "visitors do not get these mails" };
 
 const byKind: Readonly<Record<AlertKind, Row>> = {
   reach: ["Nonet reaches no node", "Nonet reaches nodes again", "measured"],
+  region: ["the region does not answer", "{detail} answers again", "measured"],
   "node gone": ["{node} is unreachable", "{node} is back", "measured"],
   "node machine": ["{node} is off at Linode", "{node} is back", "measured"],
   "node service": ["{detail} does not run on {node}", "{detail} runs again on {node}", "measured"],

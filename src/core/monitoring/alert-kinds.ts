@@ -22,6 +22,7 @@ interface KindDefinition {
 /** Of two patterns that fit the same key, the narrower one comes first. */
 const kinds = {
   reach: { key: "reach", scope: "finding" },
+  region: { key: "region", scope: "finding" },
   "node gone": { key: "node {node} gone", scope: "role" },
   "node machine": { key: "node {node} machine", scope: "role" },
   "node service": { key: "node {node} service {detail}", scope: "role" },
@@ -188,6 +189,10 @@ export function parseAlertKey(key: string): AlertSubject {
 }
 
 export const findScope = ({ kind }: Pick<AlertSubject, "kind">): AlertScope => kinds[kind].scope;
+
+/** Whether an alert says that a role does not work as it should, or that a whole region does not. */
+export const isAboutRoles = (alert: Pick<AlertSubject, "kind">): boolean =>
+  findScope(alert) === "role" || alert.kind === "region";
 
 export const listKinds = (scope: AlertScope): AlertKind[] =>
   keyPatterns.filter((one) => findScope(one) === scope).map(({ kind }) => kind);

@@ -26,6 +26,12 @@ export const SiteHealth = z.object({
 });
 export type SiteHealth = z.infer<typeof SiteHealth>;
 
+/** How a request fails that nothing at the address has answered. */
+export const silentFailures = { refused: "no connection", late: "no answer" } as const;
+
+export const isUnanswered = (failure: string | null): boolean =>
+  failure === silentFailures.refused || failure === silentFailures.late;
+
 /** What visitors of a cluster get: the worst state of its sites. */
 export const findWorstState = (sites: readonly SiteHealth[] = []): SiteState =>
   siteStates.find((state) => sites.some((site) => site.state === state)) ?? "unknown";

@@ -1,3 +1,4 @@
+import type { NagiosState } from "../../../src/cluster/admin/ops/facts/nagios.ts";
 import type { Interfaces } from "../../../src/cluster/machine/ops/facts/address.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { DrbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
@@ -84,6 +85,20 @@ export const cutPower =
     change<PairStatus>([peer], "pacemaker status", ({ online }) => ({ online: { ...online, [name]: false } }))(stage);
   };
 
+/** Silences all nodes but admin1, which then gets no answers either. @param machine what Linode says of each */
+export const loseRegion =
+  (machine: string): Fault =>
+  (stage) => {
+    for (const { name } of cluster.nodes.filter(({ role }) => role !== "admin")) {
+      stage.nodes.dead.add(name);
+      stage.nodes.machines.set(name, machine);
+    }
+    change<NagiosState>(["admin1"], "nagios checks", ({ checks }) => ({
+      checks: checks.map((check) => (check.host === "admin1" ? check : { ...check, state: "critical" })),
+    }))(stage);
+    stage.shop = { state: "down", probe: { by: "admin1", path: "/", failure: "no answer" } };
+  };
+
 const leaveOut: Fault = (stage) => {
   const drain = {
     by: "alice",
@@ -109,6 +124,7 @@ export const roleFaults = {
     ({ nodes }) => cluster.nodes.forEach(({ name }) => nodes.dead.add(name)),
     setShop({ state: "unknown" }),
   ),
+  region: loseRegion("stopped"),
   "node gone": cutPower("db2"),
   "node service": setUnit("web1", "nginx", "failed"),
   "node out": leaveOut,

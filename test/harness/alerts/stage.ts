@@ -1,7 +1,7 @@
 import type { Alert } from "../../../src/cluster/observation/alert.ts";
 import type { SiteSurvey } from "../../../src/cluster/health/site-survey.ts";
 import { periodicCheck } from "../../../src/cluster/observation/periodic-check.ts";
-import type { CheckRoundRecord } from "../../../src/core/monitoring/monitoring.ts";
+import type { ChangingRun, CheckRound, CheckRoundRecord } from "../../../src/core/monitoring/monitoring.ts";
 import type { Notice } from "../../../src/core/monitoring/notice.ts";
 import type { SiteHealth } from "../../../src/core/monitoring/site-health.ts";
 import type { Services } from "../../../src/core/run/services.ts";
@@ -20,6 +20,7 @@ import { watchedNodes } from "../bot/monitored-nodes.ts";
 export const cluster = aCluster({ name: "prod", sites: [aSite("shop")] });
 export const start = Date.parse("2027-01-04T03:00:00Z");
 const roundMs = 12_000;
+const recoveryPoints = { databases: start - 60_000, files: start - 600_000 };
 
 export type Fault = (stage: AlertStage) => void;
 
@@ -31,6 +32,12 @@ class AlertStage {
   shop: Partial<SiteHealth> = {};
   /** What the periodic checks find. */
   found: readonly Alert[] = [];
+  /** What the vault has of the backups. */
+  backups: { readonly restoring?: object } | null = {};
+  runs: readonly ChangingRun[] = [];
+  /** Names of the nodes that have missed a ping before the next round. */
+  stopped: readonly string[] = [];
+  round: CheckRound | undefined;
   now = start;
   openKeys: readonly string[] = [];
   #state = initialMonitorState;
@@ -51,6 +58,7 @@ class AlertStage {
       this.now += roundMs;
       const { kept } = await runCheckRound(this.#createContext(), this.cluster, this.#state);
       this.#state = JSON.parse(JSON.stringify(kept.state)) as MonitorState;
+      [this.round, this.stopped] = [kept.round, []];
       this.openKeys = kept.round.open.map(({ key }) => key);
       await this.#store(kept);
     }
@@ -74,7 +82,8 @@ class AlertStage {
     const services = {
       ...this.nodes.reached,
       clock: { now: () => this.now, sleep: () => Promise.withResolvers().promise },
-      monitor: { round: async () => undefined },
+      monitor: { round: async () => ({ open: [], backups: { recoveryPoints } }) },
+      vault: { backups: { read: async () => this.backups } },
       availability: { listRuns: async () => [] },
     } as unknown as Services;
     const sites: SiteHealth[] = [{ site: "shop", state: "up", probe: null, errors: null, servers: [], ...this.shop }];
@@ -91,9 +100,9 @@ class AlertStage {
       features: [{ createSiteSurvey: async () => survey }],
       schedules: [periodicCheck({ name: "scene", keyPrefixes: [], everyMs: roundMs, evaluate })],
       slots: { sound: createSemaphore(9), silent: createSemaphore(9) },
-      changes: async () => [],
+      changes: async () => this.runs,
       mutes: async () => [],
-      stopped: [],
+      stopped: this.stopped,
       signal: new AbortController().signal,
     };
   }

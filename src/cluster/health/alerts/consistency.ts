@@ -19,6 +19,7 @@ import { checkClusterDisks } from "./disks.ts";
 import { listEvidence } from "./evidence.ts";
 import { findNextCommand } from "./next-command.ts";
 import { findRule } from "./rules.ts";
+import { isRegionDark } from "../region/region-view.ts";
 import { checkUnreachable } from "./unreachable.ts";
 
 /** All problems that /cluster status shows, as alerts, without those that only follow from an unreachable node. */
@@ -127,6 +128,8 @@ export function helpfulCommands(observation: ClusterObservation): SuggestedComma
 
 /** The commands to suggest for the problems in these rows, the most severe problem first. */
 export function findHelp(observation: ClusterObservation, rows: readonly ConsistencyRow[]): SuggestedCommand[] {
+  // Nothing can be repaired on the nodes of a region that does not answer.
+  if (isRegionDark(observation)) return [];
   const keys = new Set(rows.flatMap((row) => row.findings.flatMap((finding) => alertKeyOf(row, finding) ?? [])));
   const gone = new Set(rows.map(({ key }) => `${key} gone`));
   const alerts = [...checkConsistency(observation).alerts, ...checkObservedDisks(observation).alerts];

@@ -12,8 +12,12 @@ const switchesOff =
 /** Commands that leave every machine running. */
 const leavesMachines = /^\/(site|repair|install|backup|weekly backup|firewall|db|mail|failover) /;
 
+/** Whether a command moves the cluster to another region. It takes all roles out of service, and so explains any alert about them. */
+export const isRegionFailover = (command: string): boolean => command.startsWith("/failover region ");
+
 /** Whether a run can move the active role of a pair: `/failover db prod` only that of the databases. */
 export function canMoveRole({ command }: ChangingRun, { nodes }: Cluster, role: PairRole): boolean {
+  if (isRegionFailover(command)) return true;
   const [, moved] = /^\/failover (\w+)/.exec(command) ?? [];
   const node = nodes.find(({ name }) => name === nodeOf(command));
   return !leavesRoles.test(command) && (moved ?? role) === role && (node?.role ?? role) === role;
@@ -21,10 +25,11 @@ export function canMoveRole({ command }: ChangingRun, { nodes }: Cluster, role: 
 
 /** Whether a run can have powered off a node, or caused it to be fenced. */
 export const canSwitchOff = ({ command }: ChangingRun, node: string): boolean =>
-  switchesOff.test(command) && (nodeOf(command) ?? node) === node;
+  isRegionFailover(command) || (switchesOff.test(command) && (nodeOf(command) ?? node) === node);
 
 /** Whether a run can have caused an alert about a lost node or a failing role. */
 function canCause({ command }: ChangingRun, { nodes }: Cluster, alert: AlertSubject): boolean {
+  if (isRegionFailover(command)) return true;
   const named = nodes.find(({ name }) => name === nodeOf(command));
   if (alert.kind === "node gone") return named === undefined && !leavesMachines.test(command);
   const role = command.startsWith("/repair ") ? "db" : (/^\/failover (\w+)/.exec(command)?.[1] ?? named?.role);

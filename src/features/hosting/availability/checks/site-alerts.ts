@@ -14,7 +14,7 @@ import { dayMs } from "../../../../core/util/time-units.ts";
 import { findLastChange } from "../explanations.ts";
 
 /** Runs that take all sites away for as long as they last. */
-const takesSitesAway = /^\/cluster (destroy|restore) /;
+const takesSitesAway = /^\/(cluster (destroy|restore)|failover region) /;
 
 /**
  * Alerts about sites that are down or fail for many visitors, and about web servers that fail what others serve.

@@ -1,12 +1,11 @@
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
-import { statusPageName } from "../../../../../core/monitoring/site-health.ts";
+import { silentFailures, statusPageName } from "../../../../../core/monitoring/site-health.ts";
 import type { MeasuredSite } from "../../measured-sites.ts";
 
 /** How a request fails without a status of the site. `check_sites.py` records the same words. */
 export const probeFailures = {
-  refused: "no connection",
-  late: "no answer",
+  ...silentFailures,
   broken: "broken answer",
   /** 503 with `X-Nonet-Busy`: no worker became free, because the site is overloaded or hangs. */
   busy: "turned away",

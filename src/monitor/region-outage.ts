@@ -1,0 +1,108 @@
+import { activeAlerts, type AlertStates } from "../cluster/health/alerts/alert-state.ts";
+import { aftermathMs, isFromNagios } from "../cluster/health/alerts/consequences.ts";
+import { isRegionFailover } from "../cluster/health/alerts/moving-runs.ts";
+import type { RegionTrouble } from "../cluster/health/region/check-region.ts";
+import { reportMove, reportReturn } from "../cluster/health/region/region-alerts.ts";
+import type { Alert, CheckResult } from "../cluster/observation/alert.ts";
+import type { ClusterObservation } from "../cluster/observation/observation.ts";
+import { isRoleServed } from "../cluster/observation/serving.ts";
+import { roles } from "../core/cluster/cluster.ts";
+import { findScope, type AlertKind, type AlertSubject } from "../core/monitoring/alert-kinds.ts";
+import { healingMs } from "../core/monitoring/monitoring.ts";
+import { findWorstState } from "../core/monitoring/site-health.ts";
+import { minuteMs } from "../core/util/time-units.ts";
+
+/** The last time that a region was silent or was left; plain JSON, stored. Times are milliseconds since 1970. */
+export interface RegionOutage {
+  readonly since: number;
+  /** When a node answered again, or the move had ended. */
+  readonly backAt: number | null;
+  readonly endedAt: number | null;
+}
+
+/** The time that the admin node gets to notice a silence: until then, its last results may be from before. */
+const witnessMs = 45_000;
+/** The time that the nodes get to boot and to form their pairs. */
+const startingMs = 5 * minuteMs;
+
+/** These alerts are about the account or the bot, and so hold in any region. */
+const independentKinds = new Set<AlertKind>(["region", "token", "clock bot", "shared certificate"]);
+
+/** Whether the loss of a region or a move to another one explains an alert. */
+const dependsOnRegion = (alert: AlertSubject): boolean =>
+  !independentKinds.has(alert.kind) && (alert.role !== "admin" || isFromNagios(alert));
+
+/** Whether an alert says that nodes or sites do not work, which the alert of their region says for all of them. */
+export const isPartOfOutage = (alert: AlertSubject): boolean =>
+  dependsOnRegion(alert) &&
+  (["role", "visitors"].includes(findScope(alert)) || isFromNagios(alert) || alert.kind === "reach");
+
+interface Round {
+  readonly observation: ClusterObservation;
+  readonly trouble: RegionTrouble | undefined;
+  readonly states: AlertStates;
+  /** The command of the run that changes the cluster. */
+  readonly run: string | null;
+  readonly now: number;
+}
+
+interface Outcome {
+  readonly result: CheckResult;
+  readonly outage: RegionOutage | null;
+  /** The region answers, but visitors are still not served, and other alerts now say why. */
+  readonly isHandedOver?: boolean;
+}
+
+/** Replaces the alerts of a round by one about the region, from its loss until visitors are served again. */
+export function followRegion(before: RegionOutage | null, found: CheckResult, round: Round): Outcome {
+  const { observation, trouble, states, run, now } = round;
+  const open = activeAlerts(states).map(({ alert }) => alert);
+  const isOpen = open.some(({ kind }) => kind === "region");
+  const ongoing = before?.endedAt === null ? before : null;
+  const since = ongoing?.since ?? now;
+  const holdBack = (isHeld: (alert: AlertSubject) => boolean, ...own: Alert[]): CheckResult => ({
+    alerts: [...own, ...found.alerts.filter((alert) => !isHeld(alert))],
+    unknown: [...found.unknown, ...open.filter(isHeld).map(({ key }) => key)],
+  });
+  const lasting = { since, backAt: null, endedAt: null };
+
+  // When no node at all answers from the start, the alert about Nonet's own reach says so.
+  if (trouble?.code === "admin_silent" && !isOpen)
+    return { result: holdBack((alert) => alert.kind !== "reach" && dependsOnRegion(alert)), outage: null };
+  if (trouble !== undefined) {
+    const { code, alert } = trouble;
+    const isDue = isOpen || code === "dark" || code === "moving" || now - since >= witnessMs;
+    // No run but the move itself explains the silence of a whole region.
+    const own: Alert = code === "moving" ? alert : { ...alert, always: true };
+    return { result: holdBack(dependsOnRegion, ...(isDue ? [own] : [])), outage: lasting };
+  }
+  // Visitors get to the new machines only with the last steps of the run.
+  if (isOpen && run !== null && isRegionFailover(run))
+    return { result: holdBack(dependsOnRegion, reportMove(observation, true)), outage: lasting };
+
+  if (ongoing !== null && isOpen) {
+    const outage = { ...ongoing, backAt: ongoing.backAt ?? now };
+    const isLate = now - outage.backAt >= startingMs;
+    const isWhole = found.alerts.every((alert) => findScope(alert) !== "role" || alert.kind === "moved");
+    if (!isServed(observation) || !(isWhole || isLate)) {
+      if (!isLate) return { result: holdBack(dependsOnRegion, reportReturn(observation)), outage };
+      const isHandedOver = open.some((alert) => isPartOfOutage(alert) && alert.severity === "critical");
+      return { result: holdBack(() => false, reportReturn(observation)), outage, isHandedOver };
+    }
+  }
+
+  if (before === null) return { result: found, outage: null };
+  const endedAt = before.endedAt ?? now;
+  const isEcho = (alert: AlertSubject) => now - endedAt < findEchoMs(alert);
+  return { result: holdBack(isEcho), outage: now - endedAt < healingMs ? { ...before, endedAt } : null };
+}
+
+/** How long a check may go on reporting an outage that is over: Nagios and the counts of errors lag, and backups catch up. */
+function findEchoMs(alert: AlertSubject): number {
+  if (alert.kind === "backup") return healingMs;
+  return isFromNagios(alert) || alert.kind === "site errors" ? aftermathMs : 0;
+}
+
+const isServed = (observation: ClusterObservation): boolean =>
+  roles.every((role) => isRoleServed(observation, role) === true) &&
+  !["down", "unknown"].includes(findWorstState(observation.sites));
