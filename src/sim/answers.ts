@@ -5,7 +5,7 @@ import { nodesWith, type Node } from "../core/cluster/cluster.ts";
 import { notObserved } from "../core/cluster/fact.ts";
 import type { ProbeName } from "../core/cluster/outage.ts";
 import type { ProbeMeasurement } from "../cluster/outage/ops/outage-probe.ts";
-import type { NagiosState } from "../cluster/admin/ops/facts/nagios.ts";
+import type { NagiosCheck, NagiosState } from "../cluster/admin/ops/facts/nagios.ts";
 import type { SiteRequest } from "../features/hosting/sites/ops/facts/site-answer.ts";
 import type { BatchQuery } from "../core/cluster/batch-facts.ts";
 import type { ArchiveRequest } from "../features/hosting/import/ops/facts/archive-inspection.ts";
@@ -185,10 +185,18 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "nagios checks": (simulated): NagiosState => {
     const now = secondsNow();
     if (!isRunning(simulated, "admin1", "nagios4")) return { now, written: null, checking: false, checks: [] };
-    const well = { service: null, checked: true, state: "ok", hard: true, silenced: false, flapping: false } as const;
+    const well = { service: null, checked: true, hard: true, silenced: false, flapping: false } as const;
     const watched = textOf(simulated, "admin1", "/etc/nagios4/nonet.cfg");
     const hosts = [...watched.matchAll(/^define host \{\n[^}]*? host_name (\S+)/gm)].map(([, host = ""]) => host);
-    const checks = hosts.map((host) => ({ host, ...well, message: "simulated", since: 0, last: now }));
+    const ping = (host: string) => (simulated.cutOff?.has(host) === true ? "critical" : "ok");
+    const checks = hosts.map((host): NagiosCheck => ({
+      host,
+      ...well,
+      state: ping(host),
+      message: "simulated",
+      since: 0,
+      last: now,
+    }));
     return { now, written: now, checking: true, checks };
   },
 };

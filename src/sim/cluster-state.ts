@@ -12,6 +12,8 @@ export interface SimulatedCluster {
   readonly cluster: Cluster;
   /** By node name. */
   readonly states: ReadonlyMap<string, NodeState>;
+  /** Names of the nodes whose region is cut off from the world. */
+  readonly cutOff?: ReadonlySet<string>;
 }
 
 /** The key of a state. */

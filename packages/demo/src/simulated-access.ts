@@ -23,11 +23,27 @@ export interface SimulatedMachines {
   readonly states: Map<number, NodeState>;
   /** Ids of those that are off. */
   readonly off: Set<number>;
+  /** Ids of those whose region is cut off. They run, as Linode says, but nothing reaches them. */
+  readonly cutOff: Set<number>;
   /** Machines with the disks that were replaced. */
   readonly replaced: Set<string>;
 }
 
-export const createMachines = (): SimulatedMachines => ({ states: new Map(), off: new Set(), replaced: new Set() });
+export const createMachines = (): SimulatedMachines => ({
+  states: new Map(),
+  off: new Set(),
+  cutOff: new Set(),
+  replaced: new Set(),
+});
+
+const isSilent = ({ off, cutOff }: SimulatedMachines, id: number): boolean => off.has(id) || cutOff.has(id);
+
+/** Cuts the region of a cluster off from the world, until `machines.cutOff` is cleared. Returns the names of its nodes. */
+export function cutOffRegion(machines: SimulatedMachines, { cluster }: SimulatedCluster): string[] {
+  const nodes = cluster.nodes.filter(({ region }) => region === cluster.blueprint.regions.cluster);
+  for (const { linodeId } of nodes) machines.cutOff.add(linodeId);
+  return nodes.map(({ name }) => name);
+}
 
 function statesOfMachine({ states }: SimulatedMachines, id: number): NodeState {
   const known = states.get(id) ?? new Map<string, object>();
@@ -55,9 +71,10 @@ export async function findSimulatedCluster(
   const nodes = Object.entries(inventory.nodes).map(([node, known]) => ({ ...planOf(blueprint, node), ...known }));
   const states = nodes.map(({ name: node, linodeId: id }) => {
     const own = statesOfMachine(machines, id);
-    return [node, machines.off.has(id) ? stateKeptByPeers(own) : own] as const;
+    return [node, isSilent(machines, id) ? stateKeptByPeers(own) : own] as const;
   });
-  return { cluster: createCluster(blueprint, nodes, inventory.publicAddress), states: new Map(states) };
+  const cutOff = new Set(nodes.filter(({ linodeId }) => machines.cutOff.has(linodeId)).map((node) => node.name));
+  return { cluster: createCluster(blueprint, nodes, inventory.publicAddress), states: new Map(states), cutOff };
 }
 
 /**
@@ -70,7 +87,7 @@ export const simulateNodes =
   (state, current, _onRoundTrip, cloud) => {
     const machines = given ?? createMachines();
     const statesOf = (id: number) => statesOfMachine(machines, id);
-    const isOff = (id: number) => machines.off.has(id);
+    const isOff = (id: number) => isSilent(machines, id);
     // An active load balancer that shuts down leaves its address to its peer, which needs no fencing for that.
     const handOverBalancer = async (id: number): Promise<void> => {
       for (const { name } of current().clusters) {
@@ -127,7 +144,7 @@ export const simulateNodes =
   };
 
 const switchedOffError = (node: string): OpsError =>
-  new OpsError({ code: "unreachable", node, message: "It does not answer, because it is switched off." });
+  new OpsError({ code: "unreachable", node, message: "It does not answer, because it is switched off or cut off." });
 
 /** A node that is off: as over SSH, that shows only when it is asked something. */
 function silentTarget(node: string): Target {

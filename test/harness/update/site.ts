@@ -279,9 +279,9 @@ export const copySite = ({ folder, machines }: SavedSite): SavedSite => {
 
 export const removeSite = ({ folder }: SavedSite): void => rmSync(folder, { recursive: true, force: true });
 
-const copyMachines = ({ states, off, replaced }: SimulatedMachines): SimulatedMachines => ({
+const copyMachines = ({ states, off, cutOff, replaced }: SimulatedMachines): SimulatedMachines => ({
   states: new Map([...states].map(([id, held]) => [id, new Map(held)])),
-  ...{ off: new Set(off), replaced: new Set(replaced) },
+  ...{ off: new Set(off), cutOff: new Set(cutOff), replaced: new Set(replaced) },
 });
 
 /** Breaks machines of a site that no bot uses. */

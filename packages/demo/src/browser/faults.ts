@@ -13,12 +13,14 @@ import {
 } from "../../../../src/sim/faults.ts";
 import { beginRush, countRequests } from "../../../../src/sim/traffic.ts";
 import { writeTransactions } from "../../../../src/sim/transactions.ts";
+import { cutOffRegion, type SimulatedMachines } from "../simulated-access.ts";
 import { clusterName } from "./settings.ts";
 
 /** A simulated cluster with what its provider knows. */
 export interface World {
   readonly simulated: SimulatedCluster;
   readonly cloud: Cloud;
+  readonly machines: SimulatedMachines;
   readonly isOff: (node: Node) => boolean;
 }
 
@@ -38,6 +40,11 @@ export interface Fault {
   readonly inspect: (node: string) => string;
   /** Missing where only the card of the inspection knows it. */
   readonly repair?: (node: string) => string;
+  /** For a fault that also ends without Nonet: its button ends it while it lasts, under these labels. */
+  readonly ending?: Pick<Fault, "label" | "short"> & {
+    readonly lasts: (world: World) => boolean;
+    readonly end: (world: World) => void;
+  };
 }
 
 function findDatabase({ simulated }: World, which: "active" | "standby"): Node {
@@ -121,4 +128,26 @@ export const faults: readonly Fault[] = [
     alert: () => "load",
     inspect: () => `/cluster capacity ${clusterName}`,
   },
+  {
+    id: "region",
+    label: "Take the region away",
+    short: "Lose region",
+    mark: "cut off",
+    inflict: ({ machines, simulated }) => void cutOffRegion(machines, simulated),
+    isOn: ({ machines }, { linodeId }) => machines.cutOff.has(linodeId),
+    alert: () => "region",
+    inspect: () => `/cluster status ${clusterName}`,
+    repair: () => `/failover region ${clusterName}`,
+    ending: {
+      label: "Bring the region back",
+      short: "Region back",
+      // The region stays away after the cluster has left it.
+      lasts: ({ machines }) => machines.cutOff.size > 0,
+      end: ({ machines }) => machines.cutOff.clear(),
+    },
+  },
 ];
+
+/** How a fault can be ended now; `undefined` unless it lasts. */
+export const findEnding = (world: World | null, { ending }: Fault): Fault["ending"] =>
+  world !== null && ending?.lasts(world) === true ? ending : undefined;

@@ -11,7 +11,7 @@ import { pageRoutes as discordRoutes } from "../../../fake-discord/src/page.ts";
 import { pageRoutes as slackRoutes } from "../../../fake-slack/src/page/routes.ts";
 import { channel, visitor, type DemoChats } from "./chats.ts";
 import { readDiscordLine } from "./discord-line.ts";
-import { faults } from "./faults.ts";
+import { faults, findEnding } from "./faults.ts";
 import { caller, type Stage } from "./stage.ts";
 import { describeScene } from "./view.ts";
 
@@ -55,6 +55,11 @@ function createRoutes(stage: Stage, chats: DemoChats): Hono {
     if (fault === undefined) return c.notFound();
     return clicks.add(async () => {
       const scene = await stage.look();
+      const ending = findEnding(scene.world, fault);
+      if (scene.world !== null && ending !== undefined) {
+        ending.end(scene.world);
+        return c.body(null, 204);
+      }
       if (scene.world === null || !describeScene(scene).canBreak) return c.text("The cluster is not well yet.", 409);
       await fault.inflict(scene.world);
       return c.body(null, 204);

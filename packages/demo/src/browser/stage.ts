@@ -89,7 +89,10 @@ export async function openStage(config: Config): Promise<Stage> {
       created,
       runs,
       ended,
-      world: simulated === undefined ? null : { simulated, cloud, isOff: ({ linodeId }) => machines.off.has(linodeId) },
+      world:
+        simulated === undefined
+          ? null
+          : { simulated, cloud, machines, isOff: ({ linodeId }) => machines.off.has(linodeId) },
       alerts: round?.open.filter(({ told, severity }) => told && severity !== "info") ?? [],
       hasIncident: notices.some(({ topic }) => topic === "watch"),
       isWatched: round !== undefined && round.at - round.tookMs > lastChange,

@@ -2,7 +2,7 @@ import { commandLineOf } from "../../../../src/core/cards/run-queue-position.ts"
 import { pairRoles, roles, type Role } from "../../../../src/core/cluster/cluster.ts";
 import { matchesKeyPrefix } from "../../../../src/core/monitoring/monitoring.ts";
 import { activeNodeOf } from "../../../../src/sim/cluster-state.ts";
-import { faults, type Fault } from "./faults.ts";
+import { faults, findEnding, type Fault } from "./faults.ts";
 import { clusterName, siteName } from "./settings.ts";
 import type { Scene } from "./stage.ts";
 
@@ -25,7 +25,8 @@ export interface DemoView {
   readonly tiers: readonly { readonly role: Role; readonly title: string; readonly nodes: readonly NodeView[] }[];
   readonly alerts: readonly string[];
   readonly advice: Advice;
-  readonly faults: readonly Pick<Fault, "id" | "label" | "short">[];
+  /** A button that ends its fault can always be pressed. */
+  readonly faults: readonly (Pick<Fault, "id" | "label" | "short"> & { readonly isEnding: boolean })[];
   /** One fault at a time: two could take both nodes of a pair. */
   readonly canBreak: boolean;
 }
@@ -62,7 +63,11 @@ export function describeScene(scene: Scene): DemoView {
     })),
     alerts: alerts.map(({ title }) => title),
     advice,
-    faults: faults.map(({ id, label, short }) => ({ id, label, short })),
+    faults: faults.map((fault) => {
+      const ending = findEnding(world, fault);
+      const { label, short } = ending ?? fault;
+      return { id: fault.id, label, short, isEnding: ending !== undefined };
+    }),
     canBreak: advice.step === "explore" && scene.isWatched,
   };
 }
@@ -87,13 +92,23 @@ function advise(scene: Scene): Advice {
   if (runs.length > 0) return say("wait", "Nonet is at work. Its card in the channel shows the progress.");
   if (world === null)
     return say("build", "Build the cluster. Type this in the channel:", `/cluster build ${clusterName}`);
-  const [broken] = world.simulated.cluster.nodes.flatMap((node) =>
+  const [broken, ...others] = world.simulated.cluster.nodes.flatMap((node) =>
     faults.filter(({ isOn }) => isOn(world, node)).map((fault) => ({ fault, node: node.name })),
   );
   if (broken !== undefined) {
     const { fault, node } = broken;
     if (!alerts.some(({ key }) => matchesKeyPrefix(fault.alert(node), key)))
-      return say("notice", `${node} is in trouble, and nobody has told Nonet. Watch the channel.`);
+      return say(
+        "notice",
+        `${others.length === 0 ? node : "The cluster"} is in trouble, and nobody has told Nonet. Watch the channel.`,
+      );
+    if (fault.ending !== undefined && fault.repair !== undefined)
+      return say(
+        "repair",
+        `An alert! Wait, with “${fault.ending.label}” below, or leave:`,
+        fault.inspect(node),
+        fault.repair(node),
+      );
     return fault.repair === undefined
       ? say("repair", "An alert! See what runs out, then click the button of that card:", fault.inspect(node))
       : say("repair", "An alert! See what differs, then repair it:", fault.inspect(node), fault.repair(node));

@@ -37,7 +37,7 @@ function drawCommand(line) {
   return createElement("button", { className: "command", title: "Put it into the message box", onclick }, line);
 }
 
-function drawFault({ id, label, short }) {
+function drawFault({ id, label, short, isEnding }) {
   const onclick = () => {
     allowFaults(false);
     void fetch(`/demo/faults/${id}`, { method: "POST", headers: { "content-type": "application/json" } });
@@ -46,11 +46,15 @@ function drawFault({ id, label, short }) {
     createElement("span", { className: "wide" }, label),
     createElement("span", { className: "narrow" }, short),
   ];
-  return createElement("button", { className: "fault", ariaLabel: label, onclick }, ...labels);
+  return createElement(
+    "button",
+    { className: isEnding ? "fault ending" : "fault", ariaLabel: label, onclick },
+    ...labels,
+  );
 }
 
 function allowFaults(isAllowed) {
-  for (const button of $("faults").children) button.disabled = !isAllowed;
+  for (const button of $("faults").children) button.disabled = !isAllowed && !button.classList.contains("ending");
 }
 
 function advise({ step, text, commands }) {
