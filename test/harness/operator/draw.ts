@@ -16,6 +16,7 @@ export interface Blow {
 }
 
 const names = Object.keys(faultKinds) as FaultName[];
+export const drawnFaults = names.filter((name) => faultKinds[name].isNeverDrawn !== true);
 
 /** The command during which a fault falls if there is nothing to repair: one that concerns its role, where there is any. */
 export const chooseCommand = ({ target }: Blow): string => `/failover ${/lb|nfs/.exec(target)?.[0] ?? "db"}`;
@@ -36,7 +37,7 @@ function drawTarget(fault: FaultName, role: string): fc.Arbitrary<string> {
 
 const drawBlow = (choices: readonly Blow["moment"][], role: string): fc.Arbitrary<Blow> =>
   fc
-    .tuple(fc.constantFrom(...choices), fc.oneof(fc.constant<FaultName>("power"), fc.constantFrom(...names)))
+    .tuple(fc.constantFrom(...choices), fc.oneof(fc.constant<FaultName>("power"), fc.constantFrom(...drawnFaults)))
     .chain(([moment, fault]) =>
       fc
         .tuple(drawTarget(fault, role), drawSeconds(moment))

@@ -17,6 +17,8 @@ interface FaultKind {
   readonly targets: readonly string[];
   /** The periodic check that finds it; without one, every round does. */
   readonly check?: string;
+  /** Played only when it is named: it needs backups, and leaves no node for a second fault. */
+  readonly isNeverDrawn?: true;
 }
 
 interface NodeFault extends FaultKind {
@@ -61,11 +63,12 @@ export const nodeFaults = {
   },
 } satisfies Record<string, NodeFault>;
 
-export type FaultName = keyof typeof nodeFaults | "power";
+export type FaultName = keyof typeof nodeFaults | "power" | "lose-region";
 
 export const faultKinds: Readonly<Record<FaultName, FaultKind>> = {
   power: { targets: [...ofPairs, "active-db", "active-db", "db", "db", "lb", "nfs", "web", "web1", "web2", "admin1"] },
   ...nodeFaults,
+  "lose-region": { targets: ["region"], isNeverDrawn: true },
 };
 
 export const findRole = (target: string): string => target.replaceAll(/^\w+-|\d+$/g, "");

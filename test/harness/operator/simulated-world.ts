@@ -1,4 +1,8 @@
-import { findSimulatedCluster, type SimulatedMachines } from "../../../packages/demo/src/simulated-access.ts";
+import {
+  cutOffRegion,
+  findSimulatedCluster,
+  type SimulatedMachines,
+} from "../../../packages/demo/src/simulated-access.ts";
 import type { NodeAccess } from "../../../src/bot/bot.ts";
 import type { Cloud } from "../../../src/core/cluster/cloud.ts";
 import { isInService, type Node } from "../../../src/core/cluster/cluster.ts";
@@ -12,7 +16,7 @@ import { followRounds, type Rounds } from "./rounds.ts";
 /** The real state, found out without asking the bot. */
 export interface Truth {
   readonly isServed: boolean;
-  /** The nodes without power. */
+  /** The nodes without power, or the region that is lost. */
   readonly off: readonly string[];
   /** All that is wrong, such as `power db1`; empty when the cluster is healthy. */
   readonly wrong: readonly string[];
@@ -40,7 +44,10 @@ export function createWorld(machines: SimulatedMachines) {
   }
 
   /** Lets Pacemaker react to what has happened. */
-  const settle = async () => placeRoles(await findCluster(new Set()), (node) => !isOff(node));
+  async function settle(): Promise<void> {
+    const simulated = await findCluster(new Set());
+    if (simulated.cutOff?.size === 0) placeRoles(simulated, (node) => !isOff(node));
+  }
 
   async function follow(change: Promise<void>): Promise<void> {
     await change;
@@ -66,9 +73,13 @@ export function createWorld(machines: SimulatedMachines) {
       return { ...others, clock: systemClock, connect: connectFollowed, cloud: { ...cloud, boot } };
     };
 
-  /** Returns the nodes that it has struck: none that is off, or has this fault already. */
+  /** Returns the region that it has struck, or the nodes: none that is off, or has this fault already. */
   async function inflict(fault: FaultName, target: string): Promise<string[]> {
     const simulated = await findCluster();
+    if (fault === "lose-region") {
+      cutOffRegion(machines, simulated);
+      return [simulated.cluster.blueprint.regions.cluster];
+    }
     const struck = findTargets(simulated, target).filter(
       (node) => !isOff(node) && (fault === "power" || !nodeFaults[fault].isOn(simulated, node)),
     );
@@ -83,6 +94,9 @@ export function createWorld(machines: SimulatedMachines) {
     const { nodes, floating } = simulated.cluster;
     const pages = requestPages(simulated, "192.0.2.1", { url: `https://${floating.lb.address}/`, times: 2 });
     const isServed = pages.every(({ status }) => status === 200);
+    const region = simulated.cluster.blueprint.regions.cluster;
+    if (nodes.some(({ linodeId }) => machines.cutOff.has(linodeId)))
+      return { isServed, off: [region], wrong: [`lose-region ${region}`] };
     const known = Object.entries(nodeFaults);
     const listFaults = (node: Node): string[] => {
       if (isOff(node)) return ["power"];

@@ -3,8 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createMessage, inheritSigns, type Button } from "../../harness/operator/channel.ts";
 import { checkLastMessage, checkLeftButtons, type Violation } from "../../harness/operator/checks.ts";
-import { drawBlows, formatBlow, parseBlow } from "../../harness/operator/draw.ts";
-import { faultKinds } from "../../harness/operator/faults.ts";
+import { drawBlows, drawnFaults, formatBlow, parseBlow } from "../../harness/operator/draw.ts";
 import { hasCommit } from "../../harness/update/old-version.ts";
 
 const trial = join(import.meta.dirname, "../../trials/sequences.ts");
@@ -28,6 +27,11 @@ test.for([
   expect(codes, transcripts).toEqual([[], [], []]);
 });
 
+test("whoever has only Slack leaves a lost region by buttons", { tags: "ci" }, async () => {
+  const { codes, transcripts } = await play("--chat", "slack", "now lose-region region");
+  expect(codes, transcripts).toEqual([[]]);
+});
+
 test.skipIf(!hasCommit("13ae7efe"))("13ae7efe is silent about a second fault", { tags: "full" }, async () => {
   const faults = ["now stray-rule active-db; open power db", "now power active-db; repaired+5 power active-db"];
   const { codes, transcripts } = await play("--chat", "slack", "--release", "13ae7efe", ...faults);
@@ -39,7 +43,7 @@ test.skipIf(!hasCommit("13ae7efe"))("13ae7efe is silent about a second fault", {
 
 test("seeds draw every fault and every moment, in a form that can be played again", () => {
   const blows = Array.from({ length: 100 }, (_, seed) => drawBlows(seed)).flat();
-  expect(new Set(blows.map(({ fault }) => fault))).toEqual(new Set(Object.keys(faultKinds)));
+  expect(new Set(blows.map(({ fault }) => fault))).toEqual(new Set(drawnFaults));
   expect(new Set(blows.map(({ moment }) => moment)).size).toBe(6);
   expect(blows.map(formatBlow).map(parseBlow)).toEqual(blows);
 });
