@@ -92,7 +92,7 @@ export function reportMove({ cluster }: ClusterObservation, isRunning: boolean):
     headline: title,
     text: isRunning
       ? "The card of /failover region shows how far it is. This alert ends when the new machines serve visitors."
-      : "The new machines do not have all data yet. The same command continues where it has stopped.",
+      : "The new machines have taken over, but the restore on them has not ended. The same command continues where it has stopped.",
     next: isRunning ? offerCheck(name) : offerFailover(name, "Continue the move"),
   };
 }
