@@ -17,8 +17,10 @@ interface FaultKind {
   readonly targets: readonly string[];
   /** The periodic check that finds it; without one, every round does. */
   readonly check?: string;
-  /** Played only when it is named: it needs backups, and leaves no node for a second fault. */
+  /** Played only when it is named: it leaves no node for a second fault. */
   readonly isNeverDrawn?: true;
+  /** Whether its repair needs backups. */
+  readonly needsBackups?: true;
 }
 
 interface NodeFault extends FaultKind {
@@ -68,7 +70,7 @@ export type FaultName = keyof typeof nodeFaults | "power" | "lose-region";
 export const faultKinds: Readonly<Record<FaultName, FaultKind>> = {
   power: { targets: [...ofPairs, "active-db", "active-db", "db", "db", "lb", "nfs", "web", "web1", "web2", "admin1"] },
   ...nodeFaults,
-  "lose-region": { targets: ["region"], isNeverDrawn: true },
+  "lose-region": { targets: ["region"], isNeverDrawn: true, needsBackups: true },
 };
 
 export const findRole = (target: string): string => target.replaceAll(/^\w+-|\d+$/g, "");

@@ -1,5 +1,6 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { startStorage } from "../../../packages/lab/src/storage.ts";
 import { hourMs } from "../../../src/core/util/time-units.ts";
 import { usualSites } from "../lab/in-use/sites.ts";
 import { inMemory } from "../test-run/memory-folder.ts";
@@ -8,6 +9,7 @@ import { copySite, createSite, openSite, removeSite } from "../update/site.ts";
 import { setVirtualDate } from "./virtual-time.ts";
 import { openChat, type ChatName } from "./chat.ts";
 import type { Blow } from "./draw.ts";
+import { faultKinds } from "./faults.ts";
 import { playBlows, type Outcome } from "./play-blows.ts";
 import type { Offer } from "./player.ts";
 import { savePicture, type PictureName } from "./save-picture.ts";
@@ -59,7 +61,15 @@ export async function openSimulatedStage(chatName: ChatName, release?: string) {
     const world = createWorld(site.machines);
     const chat = stack.adopt(await openChat(chatName, site.folder), ({ close }) => close());
     const options = { isWatched: true, watch, roundTripMs, variables: chat.variables, wrap: world.wrap };
-    stack.adopt(await openSite(version, site, cluster, options), (bot) => bot.close());
+    const needsBackups = blows.some(({ fault }) => faultKinds[fault].needsBackups === true);
+    // The object storage cannot be copied with the site, so backups begin here.
+    const backups = needsBackups && { storage: await startStorage(0) };
+    const bot = stack.adopt(await openSite(version, site, cluster, { ...options, ...backups }), ({ close }) => close());
+    if (needsBackups) {
+      const { result: enabled } = await bot.type("/backup enable demo");
+      if (!enabled.ok) throw new Error(enabled.verdict);
+      for (let round = 0; round < warmUpRounds; round += 1) await world.waitForRound();
+    }
     await world.waitForRound();
     const save = picture && (async (offer?: Offer) => savePicture(picture, chat, await world.readTruth(), offer));
     return await playBlows(world, chat.channel, blows, save);
