@@ -143,6 +143,7 @@ const domainRecord = z.object({
   target: z.string(),
   ttl: z.number(),
   created: z.string(),
+  updated: z.string().optional(),
 });
 
 const domain = z.object({
@@ -151,7 +152,9 @@ const domain = z.object({
   type: z.enum(["master", "slave"]),
   status: z.enum(["active", "disabled"]).default("active"),
   soaEmail: z.string(),
+  ttl: z.number().default(0),
   created: z.string(),
+  updated: z.string().optional(),
   records: z.array(domainRecord),
 });
 
