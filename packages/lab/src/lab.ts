@@ -52,7 +52,8 @@ export const paths = {
   machine: (stateDir: string, id: number): string => join(stateDir, "machines", String(id)),
   disk: (stateDir: string, id: number): string => join(stateDir, "disks", String(id)),
   /** What the web servers and storage nodes of a VLAN share in the small lab. */
-  sharedDisk: (stateDir: string, vlan: string): string => join(stateDir, "disks", `shared-${vlan}`),
+  sharedDisk: (stateDir: string, region: string, vlan: string): string =>
+    join(stateDir, "disks", `shared-${region}-${vlan}`),
 };
 
 /** Names in the kernel, all made from the lab's id; links have at most 15 characters. */

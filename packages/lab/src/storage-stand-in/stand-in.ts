@@ -78,11 +78,11 @@ export async function listStandInFiles(machine: Machine, folder: string): Promis
   return [await compileLibrary(folder), ...(await (hasRole(machine, "web") ? listWebFiles() : listStorageFiles()))];
 }
 
-/** The web servers and storage nodes of a VLAN share one disk. */
+/** The web servers and storage nodes of a VLAN share one disk. The same label in another region is another VLAN. */
 function findSharedDisk(stateDir: string, machine: Machine): string | null {
   const vlan = machine.interfaces.find((card) => card.purpose === "vlan");
   if (vlan === undefined || (!hasRole(machine, "web") && !hasRole(machine, "nfs"))) return null;
-  return paths.sharedDisk(stateDir, vlan.label);
+  return paths.sharedDisk(stateDir, machine.region, vlan.label);
 }
 
 /** Deletes the shared disk of a machine that was removed, if that was its last one. */
