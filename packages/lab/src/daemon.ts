@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { startApi, type LabApi } from "./api/server.ts";
-import { defaultRegions, type Region } from "./api/catalog.ts";
+import type { Region } from "./api/catalog.ts";
 import { startDnsmasq } from "./dnsmasq.ts";
 import { names, paths, writeLab, type Lab } from "./lab.ts";
 import { realMachines } from "./machines.ts";
@@ -9,6 +9,7 @@ import { makeRouter, uplink } from "./network.ts";
 import type { HostAbilities } from "./host-check.ts";
 import { findControllerGroups, startLxcfs } from "./plan-limits.ts";
 import { bootId, processRef, programPath } from "./process.ts";
+import { listRegions } from "./regions.ts";
 import { startRouteServers } from "./route-servers.ts";
 import type { Settings } from "./settings.ts";
 import { startInLab } from "./start.ts";
@@ -40,7 +41,7 @@ export async function startLab(settings: Settings, abilities: HostAbilities): Pr
   await writeFile(paths.token(stateDir), tokens.full, { mode: 0o600 });
   await writeFile(paths.fenceToken(stateDir), tokens.fence, { mode: 0o600 });
   await makeRouter(plan);
-  const regions = defaultRegions.map((region) => moved(region, plan.net));
+  const regions = listRegions(plan.net);
   await startRouteServers(stateDir, plan, regions);
   await startDnsmasq(stateDir, plan, regions);
   await startMirror(settings, plan);
@@ -100,17 +101,4 @@ async function openApi(settings: Settings, lab: Lab, { abilities, regions, token
     regions,
     storage: await startStorage(paths.storageSocket(stateDir), storageUrl),
   });
-}
-
-/** The same region in this lab's part of the address space. */
-function moved(region: Region, net: Lab["net"]): Region {
-  const v4 = (text: string): string => text.replace(/^198\.18/, net);
-  const v6 = (text: string): string => text.replace(/^fd98:18/, `fd98:${net.slice(4)}`);
-  return {
-    ...region,
-    ipv4Prefix: v4(region.ipv4Prefix),
-    extraIpv4Prefix: v4(region.extraIpv4Prefix),
-    ipv6Prefix: v6(region.ipv6Prefix),
-    resolvers: { ipv4: region.resolvers.ipv4.map(v4), ipv6: region.resolvers.ipv6.map(v6) },
-  };
 }

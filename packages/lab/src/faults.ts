@@ -1,11 +1,14 @@
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
+import { defaultRegions } from "./api/catalog.ts";
+import { outageKinds, type Outage } from "./api/context.ts";
 import { delayPorts } from "./delay.ts";
 import { runInside } from "./guest.ts";
 import type { Machine } from "./hypervisor.ts";
-import { paths, writeAtomically, type Lab, type MachineRecord, names } from "./lab.ts";
+import { paths, readLab, readMachines, writeAtomically, type Lab, type MachineRecord, names } from "./lab.ts";
 import { setPorts, uplink } from "./network.ts";
 import { cutPower } from "./power.ts";
+import { cutOffRegions } from "./regions.ts";
 import { LabError, type Outcome, run } from "./shell.ts";
 import { withLock } from "./process.ts";
 
@@ -36,6 +39,7 @@ const faultsFile = z.object({
   poweredOff: z.array(z.number()).default([]),
   stopped: z.array(z.number()).default([]),
   unreachable: z.array(z.number()).default([]),
+  outages: z.record(z.string(), z.enum(outageKinds)).default({}),
   maintenance: z.array(z.object({ id: z.number(), type: z.enum(maintenanceTypes), at: z.number() })).default([]),
   nodes: z.record(z.string(), nodeFault).default({}),
 });
@@ -47,25 +51,28 @@ async function read(stateDir: string): Promise<FaultsFile> {
 }
 
 /** Holds a lock, because several commands may change the file at once. */
-async function change(stateDir: string, how: (faults: FaultsFile) => Partial<FaultsFile>): Promise<void> {
+async function change(
+  stateDir: string,
+  how: (faults: FaultsFile) => Partial<FaultsFile> | Promise<Partial<FaultsFile>>,
+): Promise<void> {
   const file = paths.faults(stateDir);
   await withLock(
     `${file}.lock`,
     () => undefined,
     async () => {
       const before = await read(stateDir);
-      await writeAtomically(file, JSON.stringify({ ...before, ...how(before) }, null, 2));
+      await writeAtomically(file, JSON.stringify({ ...before, ...(await how(before)) }, null, 2));
     },
   );
 }
 
 /** Faults of the API itself, and what it refuses the account. */
-type ApiFaults = Omit<FaultsFile, "poweredOff" | "stopped" | "unreachable" | "maintenance" | "nodes">;
+type ApiFaults = Omit<FaultsFile, "poweredOff" | "stopped" | "unreachable" | "outages" | "maintenance" | "nodes">;
 
 /** Gives the API these faults; whatever is left out is well again. */
 export async function faultApi(stateDir: string, faults: Partial<ApiFaults>): Promise<void> {
-  await change(stateDir, ({ poweredOff, stopped, unreachable, maintenance, nodes }) => ({
-    ...faultsFile.parse({ poweredOff, stopped, unreachable, maintenance, nodes }),
+  await change(stateDir, ({ poweredOff, stopped, unreachable, outages, maintenance, nodes }) => ({
+    ...faultsFile.parse({ poweredOff, stopped, unreachable, outages, maintenance, nodes }),
     ...faults,
   }));
 }
@@ -233,4 +240,37 @@ export async function faultBot(lab: Lab, isOffline: boolean): Promise<void> {
     ...(isOffline ? ["replace", "blackhole"] : ["flush"]),
     address,
   ]);
+}
+
+/**
+ * Takes the `power` of a whole region, or has it `cut` off while its machines go on reaching one another, until `healRegion`.
+ * `stateDir` may also be that of an API with simulated machines, which lose their power at its next request or watchdog round.
+ * Throws `LabError` for an unknown region.
+ */
+export async function faultRegion(stateDir: string, region: string, outage: Outage): Promise<void> {
+  const lab = await readLab(stateDir);
+  if (outage === "power" && lab !== null) {
+    // The cut silences all machines at the same moment, and keeps the watchdog from booting those that are off first.
+    await setOutage(stateDir, region, "cut");
+    const records = (await readMachines(stateDir)).filter(({ machine }) => machine.region === region);
+    await Promise.all(records.map((record) => cutPower(stateDir, lab.id, record)));
+  }
+  await setOutage(stateDir, region, outage);
+}
+
+/** Ends the outage of a region; the API's watchdog boots the machines that lost their power. Faults of single machines stay. */
+export async function healRegion(stateDir: string, region: string): Promise<void> {
+  await setOutage(stateDir, region, null);
+}
+
+async function setOutage(stateDir: string, region: string, outage: Outage | null): Promise<void> {
+  const known = defaultRegions.map(({ id }) => id);
+  if (!known.includes(region))
+    throw new LabError(`There is no region "${region}" in the lab. Known: ${known.join(", ")}.`);
+  const lab = await readLab(stateDir);
+  await change(stateDir, async ({ outages: { [region]: _ended, ...others } }) => {
+    const outages = outage === null ? others : { ...others, [region]: outage };
+    if (lab !== null) await cutOffRegions(lab, Object.keys(outages));
+    return { outages };
+  });
 }

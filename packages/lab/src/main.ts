@@ -9,10 +9,12 @@ import {
   faultIsolate,
   faultOutdated,
   faultPowerOff,
+  faultRegion,
   faultSlow,
   faultVlan,
   upgradeInterfaces,
   heal,
+  healRegion,
   maintenanceTypes,
   faultBot,
 } from "./faults.ts";
@@ -44,6 +46,9 @@ const usage = `Usage: npm run lab -- COMMAND
   fault NODE outdated [PACKAGE] install an older version of a package (tree), so that an update of it waits
   fault NODE new-interfaces     upgrade it to Linode Interfaces, for good
   fault NODE heal               take all faults of the node back (a machine that is off stays off)
+  fault region ID power         cut the power of all its machines: the API calls them stopped, and creates none there
+  fault region ID cut           cut it off: its machines run on and reach only one another, and their jobs wait
+  fault region ID heal          bring it back; machines that lost their power are booted
   fault bot offline|heal        cut the bot off from all nodes; connect it again
   fault api down|closed|429     answer 503, cut connections, limit every request
   fault api sold-out            have no machine left in any region
@@ -155,6 +160,7 @@ async function fault(settings: Settings, args: string[]): Promise<number> {
     say(kind === "heal" ? "The API is well again." : `The API is now: ${kind}. Take it back: fault api heal`);
     return 0;
   }
+  if (name === "region") return faultWholeRegion(stateDir, args.slice(1));
   if (name === "bot" && ["offline", "heal"].includes(kind)) return faultBot(lab, kind === "offline").then(() => 0);
   const record = await findMachine(stateDir, name);
   const { label } = record.machine;
@@ -192,6 +198,17 @@ async function fault(settings: Settings, args: string[]): Promise<number> {
   } else if (kind === "heal") {
     await heal(stateDir, lab, record, running);
     say(`${label} has no faults any more${running ? "" : "; it is off, boot it through the API"}.`);
+  } else throw new LabError(usage);
+  return 0;
+}
+
+async function faultWholeRegion(stateDir: string, [region = "", kind]: string[]): Promise<number> {
+  if (kind === "heal") {
+    await healRegion(stateDir, region);
+    say(`${region} is back.`);
+  } else if (kind === "power" || kind === "cut") {
+    await faultRegion(stateDir, region, kind);
+    say(`${region} ${kind === "cut" ? "is cut off" : "has lost its power"}. Take it back: fault region ${region} heal`);
   } else throw new LabError(usage);
   return 0;
 }

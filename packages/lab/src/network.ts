@@ -101,7 +101,7 @@ export async function removeNetworks(labId: string): Promise<void> {
 }
 
 /** Name of the bridge a card is plugged into. A VLAN is a network of its own in each region. */
-export function bridgeName(region: string, card: MachineInterface): string {
+export function bridgeName(region: string, card: { purpose: "public" } | { purpose: "vlan"; label: string }): string {
   const network = card.purpose === "public" ? region : `${region}/${card.label}`;
   const hash = createHash("sha256").update(network).digest("hex").slice(0, 10);
   return `${card.purpose === "public" ? "pub" : "vln"}${hash}`;

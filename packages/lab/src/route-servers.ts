@@ -22,6 +22,10 @@ const zebraSocket = (labId: string): string => join(home(labId), "zebra", "api")
 /** Linode's address of a route server of a data centre. */
 const addressOf = (dataCentre: number, server: number): string => `2600:3c0f:${dataCentre}:34::${server}`;
 
+/** The addresses of a region's route servers. */
+export const listRouteServers = ({ dataCentre }: Region): string[] =>
+  servers.map((server) => addressOf(dataCentre, server));
+
 /**
  * Starts the route servers in the router: a bgpd for each, because a node connects to all four from one address, and a
  * zebra that puts the routes that the first of them receives into the router's table. The others only listen, so that each route has
@@ -29,7 +33,7 @@ const addressOf = (dataCentre: number, server: number): string => `2600:3c0f:${d
  */
 export async function startRouteServers(stateDir: string, lab: Lab, regions: readonly Region[]): Promise<void> {
   const router = names.router(lab.id);
-  const addresses = regions.flatMap(({ dataCentre }) => servers.map((server) => addressOf(dataCentre, server)));
+  const addresses = regions.flatMap(listRouteServers);
   const lines = addresses.map((address) => `address add ${address}/128 dev lo nodad\n`);
   await run("ip", ["-n", router, "-batch", "-"], { input: lines.join("") });
   // Where bgpd has IPv6 next hops, FRR advertises a router of its own making; the nodes have one.

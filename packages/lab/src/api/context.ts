@@ -5,6 +5,10 @@ import type { Jobs } from "./jobs.ts";
 import type { Power } from "./power.ts";
 import type { Store } from "./store.ts";
 
+/** What can happen to a whole region: it loses its `power`, or is `cut` off while its machines run on. */
+export const outageKinds = ["power", "cut"] as const;
+export type Outage = (typeof outageKinds)[number];
+
 /** Faults that the lab plays, from `faults.json` in the state folder; read again at each request. */
 export interface Faults {
   /** `down`: nginx answers 503; `closed`: the connection is cut; `429`: everything is limited. */
@@ -37,6 +41,8 @@ export interface Faults {
   readonly stopped: readonly number[];
   /** Machines whose hosts have no network: what the API knows of them stays as it was, and their jobs wait. */
   readonly unreachable: readonly number[];
+  /** By id of the region. Its machines are all `unreachable`, and without power also `stopped`. */
+  readonly outages: Readonly<Record<string, Outage>>;
   /** Announced for the host of a Linode, at a moment in milliseconds since 1970. */
   readonly maintenance: readonly { readonly id: number; readonly type: string; readonly at: number }[];
 }

@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import type { Faults } from "./context.ts";
+import { outageKinds, type Faults } from "./context.ts";
+import type { LinodeRecord } from "./state.ts";
 
 const faultsFile = z.object({
   api: z.enum(["down", "closed", "429"]).nullable().default(null),
@@ -19,6 +20,7 @@ const faultsFile = z.object({
   poweredOff: z.array(z.number()).default([]),
   stopped: z.array(z.number()).default([]),
   unreachable: z.array(z.number()).default([]),
+  outages: z.record(z.string(), z.enum(outageKinds)).default({}),
   maintenance: z.array(z.object({ id: z.number(), type: z.string(), at: z.number() })).default([]),
 });
 
@@ -34,5 +36,16 @@ export function faultsReader(stateDir: string, initial: Partial<Faults> = {}): (
       if (!(error instanceof SyntaxError)) throw error;
     }
     return last;
+  };
+}
+
+/** Adds the machines of regions with an outage to those whose hosts have a fault. */
+export function spreadOutages(faults: Faults, linodes: readonly LinodeRecord[]): Faults {
+  const hit = linodes.filter(({ region }) => region in faults.outages);
+  const powerless = hit.filter(({ region }) => faults.outages[region] === "power");
+  return {
+    ...faults,
+    stopped: [...faults.stopped, ...powerless.map(({ id }) => id)],
+    unreachable: [...faults.unreachable, ...hit.map(({ id }) => id)],
   };
 }

@@ -1,6 +1,7 @@
 import type { Hypervisor, Machine, MachineDisk, MachineInterface } from "../hypervisor.ts";
 import { planTypes, regionById } from "./catalog.ts";
 import type { Region } from "./catalog.ts";
+import type { Faults } from "./context.ts";
 import { ApiError, badRequest, notFound } from "./errors.ts";
 import { setStatus } from "./jobs.ts";
 import type { Job, Jobs } from "./jobs.ts";
@@ -105,6 +106,16 @@ export class Power {
     if (linode.status !== "running" || this.#jobs.busy(linode.id) || this.#jobs.noticesLate(linode.id)) return;
     if (!(await this.#hypervisor.isRunning(linode.id)) && linode.status === "running" && !this.#jobs.busy(linode.id))
       setStatus(linode, "offline");
+  }
+
+  /** Cuts the power of every machine that still runs in a region without power. */
+  async followOutages({ outages }: Faults): Promise<void> {
+    const powerless = this.#store.state.linodes.filter(({ region }) => outages[region] === "power");
+    const cuts = powerless.map(async ({ id }) => {
+      if (await this.#hypervisor.isRunning(id)) await this.#hypervisor.powerOff(id);
+    });
+    // A cut that fails is tried again at the next call.
+    await Promise.allSettled(cuts);
   }
 
   /** One round of the watchdog ("Lassie"): boots what went off without being asked to. */

@@ -9,7 +9,7 @@ import { defaultRegions } from "./catalog.ts";
 import type { Region } from "./catalog.ts";
 import type { ApiContext, ObjectStorage } from "./context.ts";
 import { ApiError, notFound } from "./errors.ts";
-import { faultsReader } from "./faults.ts";
+import { faultsReader, spreadOutages } from "./faults.ts";
 import { Jobs } from "./jobs.ts";
 import { limitedFault, RateLimiter } from "./limits.ts";
 import type { Limit, LimitKind } from "./limits.ts";
@@ -157,6 +157,7 @@ function buildApp(options: ApiOptions, context: ApiContext): Hono<{ Bindings: Ht
   const answer = varyAnswers(context.store.variation);
   app.use(async (c, next) => {
     const faults = context.faults();
+    await context.power.followOutages(faults);
     if (faults.api === "closed") {
       c.env.incoming.socket.destroy();
       return c.body(null);
@@ -179,6 +180,12 @@ function buildApp(options: ApiOptions, context: ApiContext): Hono<{ Bindings: Ht
   return app;
 }
 
+async function watchMachines({ power, faults }: ApiContext): Promise<void> {
+  await power.followOutages(faults());
+  const { poweredOff, stopped, unreachable } = faults();
+  await power.watch([...poweredOff, ...stopped, ...unreachable]);
+}
+
 /** Watches until stopped; returns how to stop. */
 function startWatchdog(context: ApiContext, watchMs: number): () => Promise<void> {
   let round: Promise<void> = Promise.resolve();
@@ -186,8 +193,7 @@ function startWatchdog(context: ApiContext, watchMs: number): () => Promise<void
   const timer = setInterval(() => {
     if (!idle) return;
     idle = false;
-    const { poweredOff, stopped, unreachable } = context.faults();
-    round = context.power.watch([...poweredOff, ...stopped, ...unreachable]).finally(() => {
+    round = watchMachines(context).finally(() => {
       idle = true;
     });
   }, watchMs);
@@ -231,7 +237,8 @@ function closed(server: ServerType): Promise<void> {
 export async function startApi(options: ApiOptions): Promise<LabApi> {
   const regions = options.regions ?? defaultRegions;
   const store = new Store(options.stateDir, options.variation ?? noVariation);
-  const faults = faultsReader(options.stateDir, drawRestrictions(store.variation, regions));
+  const readFaults = faultsReader(options.stateDir, drawRestrictions(store.variation, regions));
+  const faults = () => spreadOutages(readFaults(), store.state.linodes);
   const jobs = new Jobs(store, options.stageMs ?? 100, faults);
   const power = new Power(store, jobs, options.hypervisor, regions);
   const tokens = { [options.token]: "*", ...options.limitedTokens };

@@ -10,7 +10,8 @@ import { runClosingCheck } from "./closing-check.ts";
 import { backUp } from "./compare-data.ts";
 import { sendCustomers, type Orders } from "./customers.ts";
 import { fillSites, usualSites } from "./sites.ts";
-import { faultApi } from "../../../../packages/lab/src/faults.ts";
+import { defaultRegions } from "../../../../packages/lab/src/api/catalog.ts";
+import { faultApi, healRegion } from "../../../../packages/lab/src/faults.ts";
 import { inventoryOf } from "../demo.ts";
 import { healMachine } from "../faults/inject.ts";
 
@@ -41,6 +42,7 @@ export async function openLabInUse({ recovers = false, ...options }: InUseOption
   async function healAll(): Promise<void> {
     await healLinks(harness.lab.id);
     await faultApi(lab.stateDir, {});
+    for (const { id } of defaultRegions) await healRegion(lab.stateDir, id);
     for (const name of Object.keys(inventoryOf(lab.demoDir).nodes)) await healMachine(harness, name);
   }
   try {

@@ -12,7 +12,7 @@ function regionView(region: Region, { faults, storage }: ApiContext) {
     label: region.label,
     country: region.country,
     capabilities: [...regionCapabilities, ...(storage?.regions.includes(region.id) === true ? ["Object Storage"] : [])],
-    status: "ok",
+    status: region.id in faults().outages ? "outage" : "ok",
     resolvers: { ipv4: region.resolvers.ipv4.join(", "), ipv6: region.resolvers.ipv6.join(", ") },
     placement_group_limits: {
       maximum_pgs_per_customer: faults().maxPlacementGroups,

@@ -16,6 +16,7 @@ import { imageEntity } from "../catalog-views.ts";
 import { linodeView } from "../views.ts";
 import { newFirewall } from "./firewalls.ts";
 import { requireUnlocked } from "./locks.ts";
+import { requireHost } from "./power.ts";
 import { removeLinode } from "./remove.ts";
 
 const filterable = [
@@ -125,10 +126,11 @@ export function requireStock({ faults }: ApiContext): void {
 /** Throws where the account gets no further Linode. */
 function requireSupply(context: ApiContext, region: string): void {
   const { faults, store } = context;
-  const { maxLinodes, linodeInterfacesOnly, closedRegions, restrictedUser } = faults();
+  const { maxLinodes, linodeInterfacesOnly, closedRegions, restrictedUser, outages } = faults();
   if (restrictedUser === "may-not-create") throw forbidden();
   // In the lab's own words, because nobody has published Linode's.
   if (closedRegions.includes(region)) throw badRequest(`${region} is unavailable to your account.`, "region");
+  if (region in outages) throw badRequest(`${region} has an outage.`, "region");
   if (linodeInterfacesOnly)
     throw badRequest("Only Linode Interfaces are allowed for new Linodes.", "interface_generation");
   requireStock(context);
@@ -212,6 +214,7 @@ export const instanceRoutes: Routes = (app, context) => {
     const linode = context.store.linode(pathId(c, "id"));
     if (linode.status === "deleting") throw notFound();
     requireUnlocked(context, linode);
+    if (context.faults().outages[linode.region] === "power") requireHost(context, linode.id);
     removeLinode(context, linode);
     return c.json({});
   });
