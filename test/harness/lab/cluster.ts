@@ -18,10 +18,10 @@ import { uplink } from "../../../packages/lab/src/network.ts";
 import { readSettings } from "../../../packages/lab/src/settings.ts";
 import { contentPath } from "../../../src/cluster/storage/desired/content.ts";
 import { machineOwner, socketPath } from "../../../src/config/state-dir.ts";
-import { inventoryOf } from "./demo.ts";
+import { findInventory, inventoryOf } from "./demo.ts";
 import { parseFault, type Fault } from "./faults/fault.ts";
 import { healMachine, injectFault, type Undo } from "./faults/inject.ts";
-import { onNode } from "./on-nodes.ts";
+import { followInventory, onNode } from "./on-nodes.ts";
 
 /** Milliseconds within which a pair is served again, fencing included, which waits for the API. */
 const timeoutMs = 240_000;
@@ -41,16 +41,21 @@ export type Harness = Awaited<ReturnType<typeof openHarness>>;
 export async function openHarness(demo: string, env = process.env) {
   const { stateDir, net } = readSettings(env);
   const lab = await readLab(stateDir);
-  const cluster = joinInventory(
-    Blueprint.parse({ name: "demo", operators: [`${uplink(net).operator}/32`] }),
-    inventoryOf(demo),
-  );
+  const blueprint = Blueprint.parse({ name: "demo", operators: [`${uplink(net).operator}/32`] });
+  const cluster = joinInventory(blueprint, inventoryOf(demo));
   if (lab === null || cluster === undefined) throw new Error("no whole cluster is in the lab");
+  followInventory(stateDir, () => findInventory(demo));
+  /** The cluster with the machines that it has now; with those of the start while it is not whole. */
+  const readCluster = () => {
+    const inventory = findInventory(demo);
+    return (inventory && joinInventory(blueprint, inventory)) ?? cluster;
+  };
   const names = (role: Parameters<typeof nodesWith>[1]) => nodesWith(cluster, role).map(({ name }) => name);
   const inside = (node: string, ...command: string[]) => onNode(stateDir, node, command);
   const holders = async (role: PairRole): Promise<Node[]> => {
-    const { address } = cluster.floating[role];
-    const asked = nodesWith(cluster, role).map(async (node) => {
+    const current = readCluster();
+    const { address } = current.floating[role];
+    const asked = nodesWith(current, role).map(async (node) => {
       // One that is off has nothing.
       const found = await inside(node.name, "ip", "-o", "address", "show", "to", address).catch(() => "");
       return found.trim() === "" ? [] : [node];
@@ -79,7 +84,7 @@ export async function openHarness(demo: string, env = process.env) {
   };
   /** The other node of a pair. */
   const standby = async (role: PairRole): Promise<Node> => {
-    const node = peerOf(cluster, await active(role));
+    const node = peerOf(readCluster(), await active(role));
     if (node === undefined) throw new Error(`${role} is no pair`);
     return node;
   };
@@ -89,14 +94,14 @@ export async function openHarness(demo: string, env = process.env) {
     if (role === undefined) return fault;
     return { ...fault, target: (await (fault.target.startsWith("active") ? active(role) : standby(role))).name };
   };
-  const heal = ({ name }: Node): Promise<void> => healMachine({ stateDir, lab }, name);
+  const heal = ({ label }: Node): Promise<void> => healMachine({ stateDir, lab }, label);
   const run = (node: string, script: string, input = "") => onNode(stateDir, node, ["sh", "-ec", script], input);
   const listServingWebs = () =>
     Object.entries(inventoryOf(demo).nodes).flatMap(([name, node]) =>
       name.startsWith("web") && isInService(node) ? [name] : [],
     );
   return {
-    /** Runs a script on a node. */
+    /** Runs a script on a node, given by its name or by the label of a machine. */
     run,
     /** The web servers that are in service now. */
     listServingWebs,
@@ -117,9 +122,9 @@ export async function openHarness(demo: string, env = process.env) {
     type,
     /** What `/cluster status` says in a sentence. */
     status: async (): Promise<string> => (await answer("/cluster status demo")).verdict,
-    /** A node by its name. */
+    /** A node by its name, with the machine that it has now. */
     node(name: string): Node {
-      const node = cluster.nodes.find((one) => one.name === name);
+      const node = readCluster().nodes.find((one) => one.name === name);
       if (node === undefined) throw new Error(`there is no ${name}`);
       return node;
     },

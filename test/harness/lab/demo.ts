@@ -15,6 +15,15 @@ export async function runningDemo(): Promise<string | undefined> {
   return socket && demo;
 }
 
+/** What exists of the demo's cluster; `undefined` while its bot has no store, or the store no cluster. */
+export function findInventory(demo: string): Inventory | undefined {
+  try {
+    return inventoryOf(demo);
+  } catch {
+    return undefined;
+  }
+}
+
 /** What exists of the demo's cluster. */
 export function inventoryOf(demo: string): Inventory {
   const store = new DatabaseSync(join(demo, "nonet.db"), { readOnly: true });

@@ -1,5 +1,21 @@
 import { runInside } from "../../../packages/lab/src/guest.ts";
+import type { MachineRecord } from "../../../packages/lab/src/lab.ts";
 import { findMachine } from "../../../packages/lab/src/list.ts";
+import type { Inventory } from "../../../src/core/cluster/cluster.ts";
+
+/** By state folder of the lab. */
+const inventories = new Map<string, () => Inventory | undefined>();
+
+/** Lets the bot's inventory decide from now on which machine of a lab a name such as `db1` means. */
+export function followInventory(stateDir: string, read: () => Inventory | undefined): void {
+  inventories.set(stateDir, read);
+}
+
+/** The machine that the inventory has now under a name such as `db1`. A label such as `demo-2-db1` means that very machine. */
+export function findNode(stateDir: string, name: string): Promise<MachineRecord> {
+  const id = inventories.get(stateDir)?.()?.nodes[name]?.linodeId;
+  return findMachine(stateDir, String(id ?? name));
+}
 
 /** A program on a node of the lab, past its network and its firewall. */
 export interface OnNode {
@@ -11,7 +27,7 @@ export interface OnNode {
 
 /** Runs a command on a node. @throws Error with what it said when it fails */
 export async function onNode(stateDir: string, node: string, command: readonly string[], input = ""): Promise<string> {
-  const { code, stdout, stderr } = await runInside(stateDir, await findMachine(stateDir, node), command, input);
+  const { code, stdout, stderr } = await runInside(stateDir, await findNode(stateDir, node), command, input);
   if (code !== 0) throw new Error(`${node}: ${command.join(" ").slice(0, 200)}: ${stderr.trim()}`);
   return stdout;
 }

@@ -1,7 +1,6 @@
 import { readFile, writeFile } from "node:fs/promises";
-import { findMachine } from "../../../packages/lab/src/list.ts";
 import { childrenOf } from "../../../packages/lab/src/process.ts";
-import { onNode } from "./on-nodes.ts";
+import { findNode, onNode } from "./on-nodes.ts";
 
 /** Has Nagios begin its checks, or none: on one computer those of nine nodes take a third of a processor. */
 export const switchChecks = (stateDir: string, verb: "START" | "STOP"): Promise<unknown> =>
@@ -22,7 +21,7 @@ export async function raisePriority(
   nice: number,
 ): Promise<() => Promise<void>> {
   const before = new Map<string, string>();
-  const machines = await Promise.all(nodes.map((node) => findMachine(stateDir, node)));
+  const machines = await Promise.all(nodes.map((node) => findNode(stateDir, node)));
   const trees = machines.map(async ({ process: own }) => (own === null ? [] : withChildren(own.pid)));
   // Visitors come from this process.
   for (const pid of [process.pid, ...(await Promise.all(trees)).flat()]) {

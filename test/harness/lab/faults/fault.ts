@@ -29,7 +29,7 @@ export type Kind = (typeof kindsOf)[keyof typeof kindsOf][number] | (typeof ofAn
 export const directions = ["in", "out", "both"] as const;
 
 export interface Fault {
-  /** `api`, `bot`, a node's name, or its part when the round begins: `active-db`, `standby-nfs`. */
+  /** `api`, `bot`, a node's name, a machine's label, or its part when the round begins: `active-db`, `standby-nfs`. */
   readonly target: string;
   readonly kind: Kind;
   /** Counts for the kinds that begin with `cut-`. */
@@ -43,12 +43,11 @@ export interface Fault {
 }
 
 const faultPattern =
-  /^(api|bot|admin1|web\d+|(?:active|standby)-(?:db|nfs|lb)|(?:db|nfs|lb)[12]):([a-z-]+)(?::([a-z]+)|:([\d.]+)ms(?::(\d+)%)?)?(?:@(\d+)(?:-(\d+))?)?$/;
+  /^(api|bot|(?:active|standby)-(?:db|nfs|lb)|(?:demo-(?:\d+-)?)?(?:admin1|web\d+|(?:db|nfs|lb)[12])):([a-z-]+)(?::([a-z]+)|:([\d.]+)ms(?::(\d+)%)?)?(?:@(\d+)(?:-(\d+))?)?$/;
 
 function listKinds(target: string): readonly Kind[] {
   if (target === "bot") return ["offline"];
-  const own =
-    Object.entries(kindsOf).find(([role]) => target.replace(/^(?:active|standby)-/, "").startsWith(role))?.[1] ?? [];
+  const own = Object.entries(kindsOf).find(([role]) => target.replace(/^.*-/, "").startsWith(role))?.[1] ?? [];
   return target === "api" ? own : [...new Set([...own, ...ofAnyNode])];
 }
 

@@ -1,9 +1,8 @@
 import * as faults from "../../../../packages/lab/src/faults.ts";
 import type { Lab, MachineRecord } from "../../../../packages/lab/src/lab.ts";
 import { cutLink, healLinks, type Cut } from "../../../../packages/lab/src/links.ts";
-import { findMachine } from "../../../../packages/lab/src/list.ts";
 import { isAlive } from "../../../../packages/lab/src/process.ts";
-import { onNode } from "../on-nodes.ts";
+import { findNode, onNode } from "../on-nodes.ts";
 import type { Fault, Kind } from "./fault.ts";
 import { pauseMachine } from "./pause.ts";
 
@@ -42,23 +41,23 @@ const units: Readonly<Record<string, string>> = {
 
 /** Takes back the faults of a machine itself. The API's watchdog boots one that nobody shut down. */
 export async function healMachine({ stateDir, lab }: LabPlace, node: string): Promise<void> {
-  const record = await findMachine(stateDir, node);
+  const record = await findNode(stateDir, node);
   await faults.heal(stateDir, lab, record, isAlive(record.process));
 }
 
 async function describeCut(stateDir: string, { target, kind, direction }: Fault): Promise<Cut> {
   if (kind === "cut-all" || kind === "cut-vlan") return { direction, isVlanOnly: kind === "cut-vlan" };
   const peer = target.replace(/[12]$/, (index) => (index === "1" ? "2" : "1"));
-  const { machine } = await findMachine(stateDir, kind === "cut-admin" ? "admin1" : peer);
+  const { machine } = await findNode(stateDir, kind === "cut-admin" ? target.replace(/[a-z]+\d+$/, "admin1") : peer);
   if (kind !== "cut-replication") return { direction, other: { machine } };
-  return { direction, other: { machine, port: target.startsWith("db") ? 3306 : 7788 } };
+  return { direction, other: { machine, port: /db\d$/.test(target) ? 3306 : 7788 } };
 }
 
 /** Pauses the main process of a service, or stops the service. */
 async function breakService(stateDir: string, { target, kind }: Fault): Promise<Undo> {
   const [verb, service = ""] = kind.split("-");
   const unit = units[service];
-  const { process: boot } = await findMachine(stateDir, target);
+  const { process: boot } = await findNode(stateDir, target);
   const run = (script: string) => onNode(stateDir, target, ["sh", "-c", script]);
   const find = service === "controld" ? "pidof -s pacemaker-controld" : `systemctl show -P MainPID ${unit}`;
   const pid = Number(await run(find));
@@ -85,7 +84,7 @@ const commandFaults: Partial<Record<Kind, readonly [begin: string, end: string]>
   "freeze-disk": ["! mountpoint -q /srv/nfs || fsfreeze --freeze /srv/nfs", "fsfreeze --unfreeze /srv/nfs || true"],
 };
 
-/** Begins a fault whose target is the API, the bot or the name of a node. Trials, benchmarks and lab tests break things only here. */
+/** Begins a fault whose target is the API, the bot or the name or label of a node. Trials, benchmarks and lab tests break things only here. */
 export async function injectFault(place: LabPlace, fault: Fault): Promise<Undo> {
   const { stateDir, lab } = place;
   const { target, kind } = fault;
@@ -97,26 +96,28 @@ export async function injectFault(place: LabPlace, fault: Fault): Promise<Undo> 
     await faults.faultBot(lab, true);
     return () => faults.faultBot(lab, false);
   }
-  const record = await findMachine(stateDir, target);
+  const record = await findNode(stateDir, target);
+  // The name may mean another machine by the time the fault is taken back.
+  const { label } = record.machine;
   const breakMachine = machineFaults[kind];
   if (breakMachine !== undefined) {
     await breakMachine(stateDir, lab, record, fault);
-    return () => healMachine(place, target);
+    return () => healMachine(place, label);
   }
   const [begin, end] = commandFaults[kind] ?? [];
   if (begin !== undefined && end !== undefined) {
     await onNode(stateDir, target, ["sh", "-c", begin]);
     // A restart of the machine has ended the fault.
-    return async () => void (isAlive(record.process) && (await onNode(stateDir, target, ["sh", "-c", end])));
+    return async () => void (isAlive(record.process) && (await onNode(stateDir, label, ["sh", "-c", end])));
   }
   if (kind === "pause") return pauseMachine(record);
   if (kind === "fill-disk") {
     await faults.faultFillDisk(stateDir, record);
-    return async () => faults.freeDisk(stateDir, await findMachine(stateDir, target));
+    return async () => faults.freeDisk(stateDir, await findNode(stateDir, label));
   }
   if (kind.startsWith("cut-")) {
     await cutLink(lab.id, record.machine, await describeCut(stateDir, fault));
     return () => healLinks(lab.id);
   }
-  return breakService(stateDir, fault);
+  return breakService(stateDir, { ...fault, target: label });
 }
