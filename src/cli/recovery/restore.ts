@@ -46,7 +46,8 @@ Until somebody says so, this one changes nothing: ${joinWithAnd(clusters)} ${clu
 Next: ${formatCommandLine("start")}, or ${formatCommandLine("service", "install")} as root. Then type
   /unfreeze the old bot is gone
   /cluster status ${sheet.cluster}      shows whether its machines are still there
-  /cluster restore ${sheet.cluster}     builds it again where they are gone`);
+  /cluster restore ${sheet.cluster}     builds it again where they are gone
+  /failover region ${sheet.cluster}     moves it elsewhere if its region does not answer`);
     return 0;
   } finally {
     terminal?.close();

@@ -62,18 +62,31 @@ test("a healthy cluster moves without loss and back, and keeps a pause that peop
   const { result, asked } = await harness.type("/failover region demo us-sea");
   if (process.env["SHOW"]) console.log(JSON.stringify(asked[0], null, 1), result);
   expect(JSON.stringify(asked[0])).toContain("Nothing is lost");
-  expect(result).toMatchObject({ ok: true, table: { rows: [["shop", expect.anything(), "answered with status 200"], ["blog", expect.anything(), "paused"]] } });
+  expect(result).toMatchObject({
+    ok: true,
+    table: {
+      rows: [
+        ["shop", expect.anything(), "answered with status 200"],
+        ["blog", expect.anything(), "paused"],
+      ],
+    },
+  });
   const { changes } = harness.script();
   const paused = changes.indexOf("lb1 pause.shop.html");
   const closed = changes.indexOf("db1 firewall", paused);
   const backedUp = changes.indexOf("db2 logs");
   const restored = changes.indexOf("db1 /var/lib/mysql.restored");
   const jobs = changes.indexOf("web1 /etc/cron.d/nonet-sites");
-  expect([0, paused, closed, backedUp, restored, jobs]).toEqual([0, paused, closed, backedUp, restored, jobs].toSorted((a, b) => a - b));
+  expect([0, paused, closed, backedUp, restored, jobs]).toEqual(
+    [0, paused, closed, backedUp, restored, jobs].toSorted((a, b) => a - b),
+  );
   expect(changes.indexOf("lb1 pause.blog.html")).toBeGreaterThan(restored);
   expect((await harness.type("/cluster status demo")).result.text).not.toContain("export-retired");
 
-  expect((await harness.type("/failover region demo us-ord")).result).toMatchObject({ ok: true, data: { region: "us-ord" } });
+  expect((await harness.type("/failover region demo us-ord")).result).toMatchObject({
+    ok: true,
+    data: { region: "us-ord" },
+  });
   expect(new Set((await harness.listMachines()).map(({ label }) => label)).size).toBe(27);
   expect((await harness.type("/cluster delete-retired demo")).result).toMatchObject({ data: { deleted: 18 } });
   expect(countByRegion(await harness.listMachines())).toEqual({ "us-ord": 8, "us-east": 1 });
@@ -135,7 +148,9 @@ test("after the old machines are retired, nothing builds on the new ones or dele
   expect((await harness.type("/failover region demo")).result.ok).toBe(false);
   harness.resetScript();
   for (const command of ["/cluster build demo", "/cluster delete-retired demo"])
-    expect(await harness.readFailure((await harness.type(command)).runId)).toMatchObject({ code: "restore_unfinished" });
+    expect(await harness.readFailure((await harness.type(command)).runId)).toMatchObject({
+      code: "restore_unfinished",
+    });
 
   expect((await harness.type("/failover region demo")).result).toMatchObject({ ok: true });
   expect(await harness.listMachines()).toHaveLength(18);

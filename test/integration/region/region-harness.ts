@@ -5,7 +5,12 @@ import { storeBackups } from "../../harness/backups/backed-up-cluster.ts";
 import { openClusterHarness } from "../main/cluster-harness.ts";
 
 const sites = [
-  { name: "shop", domains: ["shop.example.org"], app: "php", cron: [{ schedule: "* * * * *", run: ["php", "job.php"] }] },
+  {
+    name: "shop",
+    domains: ["shop.example.org"],
+    app: "php",
+    cron: [{ schedule: "* * * * *", run: ["php", "job.php"] }],
+  },
   { name: "blog", domains: ["blog.example.net"], app: "php" },
 ];
 const inRegion = ["lb1", "lb2", "web1", "web2", "db1", "db2", "nfs1", "nfs2"];
@@ -24,8 +29,17 @@ export async function openRegionHarness() {
   const cloud = linodeCloud({ token, baseUrl });
   const context = { signal: new AbortController().signal, report: () => undefined };
   const [address] = (await harness.machine("lb1")).addresses.extra;
-  const zone = await harness.send("POST", "/domains", { domain: "example.org", type: "master", soa_email: "ops@example.org" });
-  await harness.send("POST", `/domains/${zone.id}/records`, { type: "A", name: "shop", target: address, ttl_sec: 3600 });
+  const zone = await harness.send("POST", "/domains", {
+    domain: "example.org",
+    type: "master",
+    soa_email: "ops@example.org",
+  });
+  await harness.send("POST", `/domains/${zone.id}/records`, {
+    type: "A",
+    name: "shop",
+    target: address,
+    ttl_sec: 3600,
+  });
   harness.resetScript();
   return {
     ...harness,

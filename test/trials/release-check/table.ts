@@ -6,12 +6,13 @@ import { failovers } from "./rows/failovers.ts";
 import { load } from "./rows/load.ts";
 import { maintenance } from "./rows/maintenance.ts";
 import { own } from "./rows/own.ts";
+import { regions } from "./rows/regions.ts";
 import { setUp } from "./rows/set-up.ts";
 import { sites } from "./rows/sites.ts";
 import { storage } from "./rows/storage.ts";
 
 /** All that the release check plays, in its order. */
-export const sections = [setUp, booked, alerts, failovers, databases, load, maintenance, sites, storage, own];
+export const sections = [setUp, booked, alerts, failovers, databases, load, maintenance, sites, regions, storage, own];
 
 export const rows: readonly PlacedRow[] = sections.flatMap((section) =>
   section.rows.map((row) => ({ ...row, lab: section.lab })),
