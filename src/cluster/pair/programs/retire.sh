@@ -56,8 +56,8 @@ Before=network-pre.target corosync.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/usr/sbin/iptables-restore --wait $folder/rules.v4
-ExecStart=/usr/sbin/ip6tables-restore --wait $folder/rules.v6
+ExecStart=/usr/sbin/iptables-restore $folder/rules.v4
+ExecStart=/usr/sbin/ip6tables-restore $folder/rules.v6
 END
   mkdir -p "$units/multi-user.target.wants"
   ln -sf "$units/nonet-retired.service" "$units/multi-user.target.wants/"
@@ -84,7 +84,7 @@ freeze_database() {
   ask_database -e 'SET GLOBAL binlog_expire_logs_seconds = 0'
   [ "$(ask_database -e 'SELECT @@event_scheduler')" != DISABLED ] || return 0
   statements=$(ask_database -e "SET GLOBAL event_scheduler = OFF;
-    SELECT CONCAT('ALTER EVENT ', sys.quote_identifier(db), '.', sys.quote_identifier(name), ' DISABLE;')
+    SELECT CONCAT('ALTER EVENT \`', REPLACE(db, '\`', '\`\`'), '\`.\`', REPLACE(name, '\`', '\`\`'), '\` DISABLE;')
     FROM mysql.event WHERE status <> 'DISABLED'")
   printf 'SET sql_log_bin = 0; %s\n' "$statements" | ask_database
 }
@@ -114,7 +114,7 @@ case $role in
     end_units nonet-watch-bot.timer nonet-watch-bot.service nullmailer.service nonet-availability.service
     ;;
   *)
-    echo "A node of the role “$role” cannot be retired. Nothing was changed." >&2
+    echo "A node of the role $role cannot be retired. Nothing was changed." >&2
     exit 2
     ;;
 esac

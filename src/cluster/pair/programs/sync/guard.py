@@ -20,7 +20,7 @@ from .replica import Replica, try_role_lock
 # Seconds between two requests to boot the peer that this node waits for.
 BOOT_SECONDS = 300
 # Seconds for one attempt to retire this node, and before the next. systemd kills a guard that is silent for 40 s.
-RETIRE_SECONDS = 10
+RETIRE_SECONDS = 15
 
 
 @dataclasses.dataclass
