@@ -51,6 +51,7 @@ describe.runIf(hasDatabasePrograms)("databases come back", { timeout: 300_000 },
       `CREATE TABLE site_blog.posts (id INT PRIMARY KEY, title TEXT); INSERT INTO site_blog.posts VALUES (1, 'a');
        CREATE EVENT site_blog.tidy ON SCHEDULE EVERY 1 SECOND DO DELETE FROM site_blog.posts`,
     );
+    const position = pair.sql(1, "SELECT @@gtid_binlog_pos");
     const mistake = pair.nextSecond();
     pair.sql(1, "DELETE FROM site_shop.orders; INSERT INTO site_blog.posts VALUES (2, 'b')");
     await run(2, "store_logs.py");
@@ -68,6 +69,7 @@ describe.runIf(hasDatabasePrograms)("databases come back", { timeout: 300_000 },
     await restore(2, { moment: mistake, id: "run-1" });
     const content = "SELECT * FROM site_shop.orders; SELECT title FROM site_blog.posts";
     expect(await restored(2, content)).toBe("1\n2\n3\na");
+    expect(await point(2)).toMatchObject({ position });
     expect(await restored(2, "SHOW SLAVE STATUS; SELECT @@gtid_slave_pos, @@event_scheduler, @@log_bin")).toBe(
       "OFF\t0",
     );
@@ -85,6 +87,7 @@ describe.runIf(hasDatabasePrograms)("databases come back", { timeout: 300_000 },
     const rows = { "site_blog.posts": 2, "site_shop.orders": 0 };
     expect(await point(2)).toMatchObject({ rows, differences: [] });
     await restore(2, { moment: "latest", id: "run-4" });
+    expect(await point(2)).toMatchObject({ position: pair.sql(1, "SELECT @@gtid_binlog_pos") });
     expect(await restored(2, "SHOW TABLES FROM site_blog; SHOW DATABASES LIKE 'site%'")).toBe(
       "pages\nposts\nsite_blog",
     );

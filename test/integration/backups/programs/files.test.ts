@@ -15,7 +15,12 @@ import { describe, expect, test } from "vitest";
 import { siteUser } from "../../../../src/core/settings/hosted-site.ts";
 import { deepEqual, desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { removedCopy } from "../../../../src/features/hosting/sites/ops/removed-copy.ts";
-import { siteDatabaseAt, restoredFiles, restoredStorage } from "../../../../src/features/backups/ops/restored-files.ts";
+import {
+  siteDatabaseAt,
+  restoredBackupStart,
+  restoredFiles,
+  restoredStorage,
+} from "../../../../src/features/backups/ops/restored-files.ts";
 import { preparedVersion, servedVersion } from "../../../../src/features/hosting/sites/ops/site-version.ts";
 import { canStore, StorageNode } from "./files-harness.ts";
 
@@ -202,5 +207,6 @@ describe.runIf(canStore)("files of sites", { timeout: 240_000 }, () => {
     mkdirSync(node.folder);
     await node.converge(desiredItem(restoredStorage, { moment: minute(5), restored: true }));
     expect(readFileSync(join(node.folder, "site/index.php"), "utf8")).toBe("page");
+    expect(restoredBackupStart.parse(await node.shell(restoredBackupStart.script))).toBe(minute(0));
   });
 });
