@@ -1,8 +1,10 @@
 import { backupSettings } from "../features/backups/ops/backup-files.ts";
 import type { BackupNote, BackupNotes } from "../features/backups/ops/facts/backup-notes.ts";
+import type { LaterTransactions } from "../features/backups/ops/later-writes.ts";
 import type { SimulatedFact } from "./cluster-facts.ts";
 import { activeNodeOf, isRunning, statesOf, textOf, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
 import { historyOf } from "./history.ts";
+import { transactionsOf } from "./transactions.ts";
 
 /** When each simulated node was first asked for its backups; seconds since 1970. */
 const beginnings = new WeakMap<NodeState, number>();
@@ -32,10 +34,21 @@ function notesOf(simulated: SimulatedCluster, name: string, role: string): Backu
     : { copies: noteAt(now, 86_400, since, asked), logs: noteAt(now, 300, since, asked) };
 }
 
+/** Counts the transactions after a GTID position. */
+function countLater(simulated: SimulatedCluster, position: string): LaterTransactions {
+  const reached = position.split(",").reduce((sum, gtid) => sum + Number(gtid.split("-")[2] ?? 0), 0);
+  const written = Object.values(transactionsOf(simulated)).reduce((sum, count) => sum + count, 0);
+  const count = Math.max(0, written - reached);
+  return { count, bytes: count * 300, hasGap: false };
+}
+
 /** Facts about backups, by name. */
 export const backupFacts: Readonly<Record<string, SimulatedFact>> = {
   "backup notes": (simulated, { name, role }) => notesOf(simulated, name, role),
   // Simulated nodes have no data that could differ.
   "load report": () => null,
   "damaged files": () => ({}),
+  "later transactions": (simulated, _node, position) => countLater(simulated, String(position)),
+  "later files": (simulated, { name }) => (activeNodeOf(simulated, "nfs") === name ? { count: 0, bytes: 0 } : null),
+  "export room": () => 20 * 1024 ** 3,
 };

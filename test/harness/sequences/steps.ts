@@ -48,6 +48,7 @@ const clusterCommands = [
 const otherCommands = [
   ...["disable", "enable", "settle", "test", "undelete"].map((verb) => `/backup ${verb} demo`),
   ...["/cluster delete-copies demo", "/repair disk demo NODE", "/db kill demo 999999999", "/nights allow demo"],
+  "/cluster export-retired demo",
   "/repair tables demo",
   "/repair standby demo",
   "/cluster spread demo",

@@ -5,7 +5,7 @@ import { isAboutPages } from "./consequences.ts";
 
 /** Commands that never cause a failover. Any other command, such as one of an extension, may move any role. */
 const leavesRoles =
-  /^\/(site|repair|install|backup|weekly backup|firewall|db|mail) |^\/cluster (delete-copies|grow|spread) |^\/nights (?!upgrade )/;
+  /^\/(site|repair|install|backup|weekly backup|firewall|db|mail) |^\/cluster (delete-copies|export-retired|grow|spread) |^\/nights (?!upgrade )/;
 /** Commands that power machines off, or that deal with a machine that is off. */
 const switchesOff =
   /^\/node (reboot|replace|confirm-dead) |^\/cluster (upgrade|scale|destroy) |^\/nights upgrade |^\/cluster drill \S+ hard$/;

@@ -20,7 +20,7 @@ export const confirmationMs = 2 * minuteMs;
 
 /** Commands that change nothing that a health check depends on. */
 const harmlessCommands =
-  /^\/(backup|weekly backup|mail) |^\/(nights allow|cluster delete-copies|site (export|pause|resume|throttle)) /;
+  /^\/(backup|weekly backup|mail) |^\/(nights allow|cluster (delete-copies|export-retired)|site (export|pause|resume|throttle)) /;
 
 /** The last of some runs, oldest first, that can have changed what a site answers. */
 export const findLastChange = (runs: readonly PastRun[], site: string | undefined): PastRun | undefined =>

@@ -1,0 +1,86 @@
+import type { Cluster } from "../../src/core/cluster/cluster.ts";
+import { playbook, type HelpfulResult } from "../../src/core/run/playbook.ts";
+import { joinWithAnd, pluralize } from "../../src/core/util/format.ts";
+import { locateExport } from "../../src/features/backups/ops/later-writes.ts";
+import { formatUnixSeconds } from "../backups/steps/format-time.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
+import { adminOf, loadCluster } from "../steps/load-cluster.ts";
+import { exportGeneration, listRetiredMachines, type GenerationExport } from "./steps/export-generation.ts";
+
+/** Saves what the machines of a former region wrote after the backups that their successors have restored. It never merges. */
+export const clusterExportRetired = playbook({
+  name: "cluster export-retired",
+  summary: "Save what retired machines wrote after their last backup",
+  access: "admin",
+  input: clusterInput,
+  risk: "reversible",
+  impact: "Visitors notice nothing, and no site's data changes.",
+
+  async plan({ services }, { cluster: name }) {
+    const retired = await listRetiredMachines(services, name);
+    const keeper = adminOf(await loadCluster(services, name)).name;
+    const origins = retired.map(
+      ({ old, point }) =>
+        `in ${old.blueprint.regions.cluster} wrote after ${formatUnixSeconds(Math.min(point.databases, point.files))}`,
+    );
+    return {
+      summary: `Saves on ${keeper} what the retired machines of ${name} ${joinWithAnd(origins)}: transactions as SQL, and changed files. Nothing is merged into the sites.`,
+      explanation: ["Old database and storage nodes that have not heard of their retirement yet are retired first."],
+      changes: retired.map(({ number }) => ({
+        node: keeper,
+        operation: "export",
+        key: locateExport(number),
+        changes: [{ field: "content", have: null, want: `the last writes of generation ${number}` }],
+      })),
+    };
+  },
+
+  async run(run, { cluster: name }) {
+    const cluster = await loadCluster(run.services, name);
+    const exports: GenerationExport[] = [];
+    for (const retired of await listRetiredMachines(run.services, name))
+      exports.push(await exportGeneration(run, cluster, retired));
+    return describeExports(cluster, exports);
+  },
+});
+
+function describeExports(cluster: Cluster, exports: readonly GenerationExport[]): HelpfulResult {
+  const { name } = cluster.blueprint;
+  const keeper = adminOf(cluster);
+  const text = exports.flatMap((one) => describeFolder(keeper.ipv4.address, one)).join("\n");
+  const data = {
+    exports: exports.map(({ generation, folder, files, gaps }) => ({
+      generation,
+      folder,
+      files: files.map((file) => file.name),
+      isComplete: gaps.length === 0,
+    })),
+  };
+  const gaps = exports.flatMap((one) => one.gaps);
+  const details = { data, ...(text !== "" && { text }) };
+  if (gaps.length > 0) {
+    const verdict = `The export is incomplete, and may lack acknowledged writes. ${gaps.join(" ")} Keep the retired machines.`;
+    return {
+      ok: false,
+      verdict,
+      ...details,
+      next: [{ label: "Export again", command: `/cluster export-retired ${name}` }],
+    };
+  }
+  return {
+    ok: true,
+    verdict: `${keeper.name} has all that the retired machines of ${name} wrote after their last backup. Nothing was merged.`,
+    ...details,
+    next: [{ label: "Delete the retired machines", command: `/cluster delete-retired ${name}`, isOptional: true }],
+  };
+}
+
+function describeFolder(address: string, { folder, files }: GenerationExport): string[] {
+  if (files.length === 0) return [];
+  const hasBothDatabases = files.filter(({ kind, count }) => kind === "transaction" && count > 0).length > 1;
+  return [
+    ...files.map(({ name, kind, count }) => `${name}: ${pluralize(count, kind)}`),
+    ...(hasBothDatabases ? ["A transaction that was replicated is in both files, with the same GTID."] : []),
+    `scp -P 322 -r root@${address}:${folder} .`,
+  ];
+}
