@@ -1,3 +1,4 @@
+import { z } from "zod";
 import { listDrained } from "../../src/cluster/health/drained-nodes.ts";
 import { requestFirstComparison } from "../../src/cluster/database/checks/tables/comparison.ts";
 import { findWayOut } from "../../src/cluster/observation/ways-out.ts";
@@ -12,8 +13,8 @@ import { joinLines, joinSentences } from "../steps/join-text.ts";
 import { checkAvailability } from "../steps/machines/availability.ts";
 import { loadAppliedBlueprint, loadNodes } from "../steps/load-cluster.ts";
 import { configure } from "../steps/setup/configure.ts";
-import { createMachines } from "../steps/machines/create.ts";
-import { withOutageMeasurementPerNode } from "../steps/measure-outage.ts";
+import { createMachines, updateInventory } from "../steps/machines/create.ts";
+import { withOutageMeasurementPerNode, type Measure } from "../steps/measure-outage.ts";
 import { updateDrained } from "./steps/nodes-out.ts";
 import { planBuild } from "./steps/plan-build.ts";
 import { resizeNodes, takeOverPlans } from "../steps/machines/resize-role.ts";
@@ -23,6 +24,10 @@ import { nameSome, pluralize } from "../../src/core/util/format.ts";
 import { readMissingSafeguards } from "./steps/missing-safeguards.ts";
 import { suggestSafeguards, summarizeMissingSafeguards } from "./steps/safeguard-advice.ts";
 import type { Services } from "../../src/core/run/services.ts";
+import { addFloatingAddress } from "./steps/add-floating-address.ts";
+import { isPlanned } from "./steps/plan-address.ts";
+import { switchDomains } from "../steps/balancer/domain-records.ts";
+import { withStepSuffix } from "../steps/steps-of-node.ts";
 
 /** Builds a cluster, or restores it to its blueprint, and verifies it from outside. */
 export const build = playbook({
@@ -47,12 +52,17 @@ export const build = playbook({
       return { sentence: "Regions and plans are available.", value };
     });
     const before = await inspectBefore(run, blueprint);
-    const started = await createMachines(run, blueprint);
+    // A cluster that has run without a floating address gets it later, when it is in order again.
+    const floatingAddress = isPlanned(run, "floating address") ? "none" : "required";
+    const started = await createMachines(run, blueprint, { floatingAddress });
     const keys = await updateDrained(run, await loadNodes(run.services, blueprint));
-    const cluster = await loadNodes(run.services, blueprint);
-    const result = await withOutageMeasurementPerNode(run, cluster, async (measure) => {
-      const { checked, changed: configured, left } = await configure(run, cluster, { measure });
-      const returned = await returnLeftOut(run, cluster);
+    const found = await loadNodes(run.services, blueprint);
+    const result = await withOutageMeasurementPerNode(run, found, async (measure) => {
+      const first = await configure(run, found, { measure });
+      const returned = await returnLeftOut(run, found);
+      const { cluster, totals, advice } = await settlePublicAddress(run, found, measure);
+      const { checked, left } = totals ?? first;
+      const configured = first.changed + (totals?.changed ?? 0);
       const resized = await resizeNodes(run, cluster, measure);
       const changed = started + keys + configured + returned + resized.changes;
       const backups = await switchOnConfiguredBackups(run, cluster);
@@ -72,20 +82,24 @@ export const build = playbook({
       return {
         ok: verification.ok,
         ...(verification.ok && {
-          brief: { verdict: `${built}${changed + left.length === 0 ? " No changes." : ""} ${address}` },
+          brief: {
+            verdict: `${built}${changed + left.length === 0 ? " No changes." : ""} ${address}`,
+            ...(advice !== "" && ({ level: "advice" } as const)),
+          },
         }),
         verdict: verification.ok
           ? `${built} ${changed === 0 ? "No changes" : pluralize(changed, "change")} (${pluralize(checked, "check")}). ${address}`
           : `${input.cluster} is built, but these checks failed: ${verification.failed.join(" ")}`,
         ...after,
         ...(backups !== "" && askForSheet(blueprint)),
-        text: joinLines(...lockouts.map(({ message }) => message), rest, backups, after.text),
+        text: joinLines(advice, ...lockouts.map(({ message }) => message), rest, backups, after.text),
         next: [...verification.next, ...lockouts.flatMap(({ next }) => next ?? []), ...(rest ? ways : [])],
         data: { checked, changed, nodes: cluster.nodes.length, proof: verification.results },
       };
     });
     await run.step({ name: "applied", title: "Record the build", isCleanup: true }, async () => {
       await run.services.clusters.markApplied(blueprint);
+      await updateInventory(run.services, blueprint.name, ({ formerAddresses: _switched, ...rest }) => rest);
       const isNew = before === null && !(await wasBuiltBefore(run.services, input.cluster));
       const isRequested = await requestFirstComparison(run.services, input.cluster, { isNew });
       const comparison = isRequested && "The bot now compares the tables of both databases, and alerts if they differ.";
@@ -94,7 +108,7 @@ export const build = playbook({
     if (await wasBuiltBefore(run.services, input.cluster)) return result;
     const missing = await readMissingSafeguards(run.services, input.cluster);
     const advice = [
-      ...(before === null ? await describeEmptySites(run, cluster) : []),
+      ...(before === null ? await describeEmptySites(run, await loadNodes(run.services, blueprint)) : []),
       ...summarizeMissingSafeguards(missing.map(({ name }) => name)),
     ];
     if (advice.length === 0) return result;
@@ -103,6 +117,35 @@ export const build = playbook({
     return { ...result, brief, next, text: joinLines(result.text, ...advice) };
   },
 });
+
+/**
+ * Adds the floating address and switches DNS records, as far as the plan has that. `totals` are those of telling all
+ * nodes a new address; `advice` says what is left to people.
+ */
+async function settlePublicAddress(run: Run, found: Cluster, measure: Measure) {
+  const added = isPlanned(run, "floating address")
+    ? await addFloatingAddress(run, found)
+    : { cluster: null, advice: "" };
+  const cluster = added.cluster ?? found;
+  const totals = added.cluster && (await configure(withStepSuffix(run, " for the address"), cluster, { measure }));
+  const from = isPlanned(run, "DNS records") ? await readFormerAddresses(run, cluster) : [];
+  const domains = from.length > 0 ? await switchDomains(run, cluster, from) : undefined;
+  const switched = domains?.switched ?? [];
+  const done = switched.length > 0 && `Switched the DNS records of ${nameSome(switched)} at Linode.`;
+  return { cluster, totals, advice: joinLines(added.advice, done, domains?.advice) };
+}
+
+/** Reads them in a step, because the end of the run forgets them. A new lb1 leaves one too, whatever Linode grants. */
+function readFormerAddresses(run: Run, { blueprint }: Cluster): Promise<readonly string[]> {
+  const step = { name: "former addresses", title: "Find the former addresses", value: z.array(z.string()).readonly() };
+  return run.step(step, async () => {
+    const value = (await run.services.clusters.inventory(blueprint.name))?.formerAddresses ?? [];
+    return {
+      sentence: value.length === 0 ? "The address is the same." : `Visitors went to ${nameSome(value)}.`,
+      value,
+    };
+  });
+}
 
 /** What the sites of a new cluster need before visitors see them. */
 async function describeEmptySites(run: Run, cluster: Cluster): Promise<string[]> {

@@ -14,7 +14,14 @@ import {
   readFact,
   readNode,
 } from "../../src/cluster/observation/query-node.ts";
-import { nodesWith, clusterTag, peerOf, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
+import {
+  isOnlyEntrance,
+  nodesWith,
+  clusterTag,
+  peerOf,
+  type Cluster,
+  type Node,
+} from "../../src/core/cluster/cluster.ts";
 import { isUnreachable, OpsError, toFailure } from "../../src/core/util/errors.ts";
 import { valueIfKnown, notObserved, type Observed } from "../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
@@ -24,7 +31,7 @@ import { confirmedDead } from "../../src/cluster/pair/ops/confirmed-dead.ts";
 import { databaseState } from "../../src/cluster/database/ops/facts/database.ts";
 import { arpReplies } from "../../src/cluster/pair/ops/facts/arp.ts";
 import { quorumState } from "../../src/cluster/pair/ops/facts/quorum.ts";
-import { findNode, loadNode } from "../steps/load-cluster.ts";
+import { findWayBack, findNode, loadNode } from "../steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "../steps/inspection/compare-inspections.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
@@ -32,6 +39,7 @@ import { describeLostWrites, type LostWrites } from "../../src/cluster/pair/chec
 import type { PlannedChange } from "../../src/core/run/plan.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { acceptLoss, findLoss, keepPlannedLoss } from "../failover/steps/accept-loss.ts";
+import { noFloatingAddressError } from "../steps/balancer/no-floating-address.ts";
 
 /**
  * How often, and how many milliseconds apart, a node is asked that Linode does not report as off. Three minutes: a machine
@@ -79,6 +87,14 @@ export const nodeConfirmDead = playbook({
 
   async plan(context, input) {
     const { cluster, node } = await loadNode(context.services, input);
+    if (isOnlyEntrance(cluster, node)) {
+      const back = await findWayBack(context, cluster, node);
+      throw new OpsError({
+        ...toFailure(noFloatingAddressError(cluster)),
+        hint: `Bring ${node.name} back: ${back.command}.`,
+        next: [back],
+      });
+    }
     const silence = await checkSilence(context, cluster, node);
     const { peer, awaited, isOff, isQuorate, lost } = silence;
     await keepPlannedLoss(context, { cluster, node, peer }, lost);

@@ -29,7 +29,7 @@ export const nodeReboot = playbook({
     const { cluster, node } = await loadNode(context.services, input);
     const silence = await findSilence(context, cluster, node);
     if (silence !== null) return planPowerRestart(context, cluster, node, silence);
-    const leave = await planLeave(context, cluster, node);
+    const leave = await planLeave(context, cluster, node, { mayStopSites: true });
     const boot = await readFact(context, cluster, node, bootId);
     const restart = { field: "boot", have: boot, want: "a new boot" };
     const drift = valueIfKnown(await observeValue(context, () => findDrift(context, cluster, node))) ?? [];

@@ -114,7 +114,7 @@ async function planReplace(
   kept = "name, addresses and keys",
 ): Promise<PlanDetails> {
   await checkRebuild(context, cluster, node);
-  const leave = await planLeave(context, cluster, node);
+  const leave = await planLeave(context, cluster, node, { mayStopSites: true });
   const loss = await assessLoss(context, cluster, node, leave);
   if (loss.refusal !== undefined) {
     throw new OpsError({

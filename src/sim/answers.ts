@@ -1,7 +1,7 @@
 import { readState } from "./changes.ts";
 import { type DesiredItem } from "../core/cluster/operation.ts";
 import { livenessPath } from "../cluster/nginx/desired/nginx.ts";
-import { nodesWith, type Node } from "../core/cluster/cluster.ts";
+import { lacksFloatingAddress, nodesWith, type Node } from "../core/cluster/cluster.ts";
 import { notObserved } from "../core/cluster/fact.ts";
 import type { ProbeName } from "../core/cluster/outage.ts";
 import type { ProbeMeasurement } from "../cluster/outage/ops/outage-probe.ts";
@@ -88,7 +88,9 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
     ),
   "used servers": listUpstreams,
   "balancer configuration": (simulated, node) => textOf(simulated, node.name, balancerConfPath),
-  "BGP sessions": (simulated, node) => (isRunning(simulated, node.name, "frr") ? 4 : 0),
+  // Route servers open no session until an address is shared.
+  "BGP sessions": (simulated, node) =>
+    isRunning(simulated, node.name, "frr") && !lacksFloatingAddress(simulated.cluster) ? 4 : 0,
   // Load balancers keep a connection open to each server they use.
   connections: (simulated, node, query) =>
     (query as readonly number[]).includes(443)

@@ -4,7 +4,7 @@ import { databaseVariables } from "../cluster/database/ops/facts/database-variab
 import { deadSources } from "../cluster/machine/ops/facts/updates.ts";
 import { unprotectedTables } from "../cluster/database/ops/facts/unprotected-tables.ts";
 import { diskHolders } from "../cluster/storage/ops/facts/disk-holders.ts";
-import { nodesWith, pairRoles, peerOf, type Node } from "../core/cluster/cluster.ts";
+import { isOnlyEntrance, toManagedAddress, nodesWith, pairRoles, peerOf, type Node } from "../core/cluster/cluster.ts";
 import type { Fact } from "../core/cluster/fact.ts";
 import { interfaces } from "../cluster/machine/ops/facts/address.ts";
 import { reachableCorosyncPeers } from "../cluster/pair/ops/facts/corosync-peers.ts";
@@ -49,7 +49,7 @@ export const clusterFacts = [
     const floating = pairRoles
       .filter((role) => activeNodeOf(simulated, role) === node.name)
       .map((role) => simulated.cluster.floating[role])
-      .map((one) => ({ nic: isBgpRouted(one) ? "lo" : one.nic, address: one.address }));
+      .map((one) => ({ nic: isBgpRouted(one) ? "lo" : one.nic, address: toManagedAddress(one) }));
     return { addresses: [...own, ...floating], macs: [macOf(node)] };
   }),
   answer(arpReplies([]), (simulated, node, targets: readonly ArpTarget[]) =>
@@ -194,7 +194,8 @@ function runningOn(simulated: SimulatedCluster, node: Node): PairStatus["running
   const { role } = node;
   const holder = role === "web" || role === "admin" ? undefined : activeNodeOf(simulated, role);
   if (holder === undefined) return {};
-  if (!isRunning(simulated, holder, "pacemaker") && refusesTakeover(simulated, node))
+  const isSetAside = isOnlyEntrance(simulated.cluster, { name: holder }) && standsBy(simulated, holder);
+  if (isSetAside || (!isRunning(simulated, holder, "pacemaker") && refusesTakeover(simulated, node)))
     return Object.fromEntries(devices(simulated, node));
   const main = { lb: [], db: [["db_writer", "Started"]], nfs: [["drbd", "Promoted"]] } as const;
   const resources = [[vip, "Started"], ...(role === "web" || role === "admin" ? [] : main[role])] as const;

@@ -115,11 +115,19 @@ export function isRunning(simulated: SimulatedCluster, node: string, unit: strin
   return findState(simulated, node, "systemd unit", name)?.["running"] === true;
 }
 
+/** Whether an address is the floating one of the load balancers, which Pacemaker may have before the inventory does. */
+function isAnnounced(simulated: SimulatedCluster, address: string): boolean {
+  const { lb } = simulated.cluster.floating;
+  if (lb.isOwn !== true) return lb.address === address;
+  const [configuration] = statesOf(simulated, "lb1", "pacemaker configuration");
+  return String(configuration?.["resources"]).includes(`value="${address}"`);
+}
+
 /** The node with an address, which may be a floating one, and the address's network interface. */
 export function nodeAt(simulated: SimulatedCluster, address: string): { node: Node; nic: "eth0" | "eth1" } | undefined {
   for (const role of pairRoles) {
     const floating = simulated.cluster.floating[role];
-    if (floating.address !== address) continue;
+    if (role === "lb" ? !isAnnounced(simulated, address) : floating.address !== address) continue;
     const active = activeNodeOf(simulated, role);
     const node = simulated.cluster.nodes.find(({ name }) => name === active);
     if (node !== undefined) return { node, nic: floating.nic };

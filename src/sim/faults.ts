@@ -1,6 +1,13 @@
 import { freedSpace } from "../cluster/machine/ops/freed-space.ts";
 import { movableResources } from "../cluster/pair/checks/movable-resources.ts";
-import { nodesWith, pairRoles, type Node, type PairRole, type Role } from "../core/cluster/cluster.ts";
+import {
+  lacksFloatingAddress,
+  nodesWith,
+  pairRoles,
+  type Node,
+  type PairRole,
+  type Role,
+} from "../core/cluster/cluster.ts";
 import type { SqlError } from "../cluster/database/ops/facts/database.ts";
 import type { Placement } from "../cluster/pair/ops/placement.ts";
 import type { FencingEvent } from "../cluster/pair/ops/facts/pacemaker-status.ts";
@@ -17,9 +24,12 @@ import { transactionsOf, type Transactions } from "./transactions.ts";
 
 // What happens to simulated nodes without Nonet. Each changes only their state; checks find it as on real nodes.
 
-/** A database whose replication has stopped would lose writes, so `db_writer` does not start there. */
+/**
+ * A database whose replication has stopped would lose writes, so `db_writer` does not start there. Pacemaker bans lb2
+ * from being active while there is no floating address.
+ */
 export const refusesTakeover = (simulated: SimulatedCluster, { name }: Node): boolean =>
-  replicationStopOf(simulated, name) !== undefined;
+  replicationStopOf(simulated, name) !== undefined || (name === "lb2" && lacksFloatingAddress(simulated.cluster));
 
 /** Makes the other node of a pair active, as Pacemaker does when the active one is lost. If it refuses, the role waits for that one. */
 export function takeOver(simulated: SimulatedCluster, role: PairRole): void {

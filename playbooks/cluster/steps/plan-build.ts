@@ -2,6 +2,7 @@ import { findLockouts } from "../../firewall/steps/needed-networks.ts";
 import { deepEqual } from "../../../src/core/cluster/operation.ts";
 import { sha256 } from "../../../src/core/util/hash.ts";
 import {
+  lacksFloatingAddress,
   nodesWith,
   nodeLabel,
   plannedNodes,
@@ -26,7 +27,13 @@ import { describeClosedSsh } from "../../steps/setup/closed-ssh.ts";
 import { checkCreation } from "../../steps/machines/check-creation.ts";
 import { isLeftAlone, loadBlueprint } from "../../steps/load-cluster.ts";
 import { planNodesOut } from "./nodes-out.ts";
-import { planCluster, type PlannedCluster, missingMachines, nameNewAddresses } from "./plan-changes.ts";
+import {
+  expectFloatingAddress,
+  planCluster,
+  type PlannedCluster,
+  missingMachines,
+  nameNewAddresses,
+} from "./plan-changes.ts";
 import { addOutage } from "../../steps/rollout/assess-rollout.ts";
 import {
   planRollout,
@@ -53,6 +60,7 @@ import { formatPrice } from "../../../src/core/cards/plan-lines.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";
 import { describeDueMoves, describeGroupLimits, readWebGroups } from "../../steps/machines/web-groups.ts";
 import { listServedSites } from "../../../src/core/settings/served-site.ts";
+import { planAddress } from "./plan-address.ts";
 
 /** Nine machines take four to six minutes in the lab, and about one more at Linode. */
 const usualSeconds = 360;
@@ -79,8 +87,9 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   const resizes = findResizes(planned.cluster, existing);
   // A node that is not in order yet is repaired before its plan changes.
   const { changes: newPlans, summary } = await planResizes(context, planned.cluster, resizes, prices);
-  const rollout = await planChanges(context, planned, existing);
-  const onNodes = [...rollout.changes, ...newPlans];
+  const rollout = await planChanges(context, expectFloatingAddress(planned), existing);
+  const address = await planAddress(context, blueprint, inventory);
+  const onNodes = [...address.changes, ...rollout.changes, ...newPlans];
   const backups = await planConfiguredBackups(context, blueprint);
   const changes = [...onNodes, ...adopted, ...backups.changes];
   const monthlyUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
@@ -92,6 +101,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
     summary: joinSentences(
       formatSummary(creates.length, onNodes),
       existing.length === 0 && describeFirstSites(blueprint),
+      address.summary,
       summary,
       rollout.note,
       describeUnknownPrices(blueprint, prices),
@@ -108,6 +118,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
       ...describeDueMoves(blueprint, webs),
     ],
     explanation: [
+      ...address.explanation,
       ...explainNewMachines(planned.cluster, creates),
       ...describeGroupLimits(blueprint, webs),
       ...backups.explanation,
@@ -197,7 +208,10 @@ async function planChanges(
     nodes: there.filter((node) => isReady(node) && !isOff(node)),
     stagesOf: listOwnStages,
     // The rules of load balancers change if a drain loses its end.
-    isTentative: known.size < cluster.nodes.length || nodesWith(cluster, "web").some(({ drain }) => drain?.until),
+    isTentative:
+      lacksFloatingAddress(cluster) ||
+      known.size < cluster.nodes.length ||
+      nodesWith(cluster, "web").some(({ drain }) => drain?.until),
     unread: "converge",
   });
   // They serve nobody, so whatever the run does there interrupts nothing.

@@ -1,4 +1,5 @@
 import {
+  lacksFloatingAddress,
   isLeftOut,
   nodeLabel,
   plannedNodes,
@@ -65,10 +66,23 @@ export function planCluster(
   });
   // The public address belongs to the machine of the first load balancer.
   const kept = known.has("lb1") ? inventory?.publicAddress : null;
-  const publicAddress = kept ?? { address: "240.0.1.0", prefix: 24 };
-  if (publicAddress !== kept) words.set(publicAddress.address, "(public floating address)");
+  const publicAddress = kept ?? { ...inventory?.publicAddress, ...floatingPlaceholder };
+  words.set(floatingPlaceholder.address, "(public floating address)");
   const report = (text: string) => text.replaceAll(placeholders, (address) => words.get(address) ?? address);
   return { cluster: createCluster(blueprint, nodes, publicAddress, inventory?.temporaryRules), known, report };
+}
+
+const floatingPlaceholder = { address: "240.0.1.0", prefix: 24 };
+
+/**
+ * Puts a placeholder wherever nodes name the public address, if the cluster is yet to get its floating one. The load
+ * balancers still count as having none: `addFloatingAddress` changes how they hold it, and needs no failover for that.
+ */
+export function expectFloatingAddress(planned: PlannedCluster): PlannedCluster {
+  const { cluster } = planned;
+  if (!lacksFloatingAddress(cluster)) return planned;
+  const lb = { ...cluster.floating.lb, ...floatingPlaceholder };
+  return { ...planned, cluster: { ...cluster, floating: { ...cluster.floating, lb } } };
 }
 
 const placeholders = /(?<![\da-f.:])(?:240\.0\.[01]\.\d+|100::\d+)/g;

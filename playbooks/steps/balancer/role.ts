@@ -1,17 +1,26 @@
 import { livenessPath } from "../../../src/cluster/nginx/desired/nginx.ts";
 import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
-import type { Node } from "../../../src/core/cluster/cluster.ts";
+import {
+  isOnlyEntrance,
+  lacksFloatingAddress,
+  peerOf,
+  type Cluster,
+  type Node,
+} from "../../../src/core/cluster/cluster.ts";
 import type { PairSteps } from "../role-steps.ts";
 import { checkMemberLeave, toDrainBan, toDrainMaintenance, applyPairDrain, checkQuorum } from "../pair/member.ts";
-import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
+import { convergeNode, readFact } from "../../../src/cluster/observation/query-node.ts";
 import { drainRulesItem } from "../../../src/cluster/firewall/desired/firewall.ts";
 import { lbMove } from "./move.ts";
 import { type HealthCheck, declareCheck } from "../health-checks.ts";
 import { bgpSessionCount } from "../../../src/cluster/balancer/ops/facts/bgp-sessions.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import type { LeaveAssessment } from "../../../src/cluster/observation/leave-assessment.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 
 /** The load balancers: a pair without data, whose floating address is the public one. */
 export const balancerSteps: PairSteps = {
-  checkLeave: (context, cluster, node) => checkMemberLeave(context, cluster, node, []),
+  checkLeave: checkBalancerLeave,
   applyServiceState(context, cluster, node, wasInRun) {
     const items = [toDrainBan(cluster, "lb"), toDrainMaintenance(cluster, "lb")];
     return applyPairDrain(context, cluster, node, wasInRun, items, async () => {
@@ -20,11 +29,24 @@ export const balancerSteps: PairSteps = {
     });
   },
   computeAdmissionMs: () => 900_000,
-  listHealthChecks: (_cluster, node) => [checkQuorum(node), checkForwarding(node), checkBgp(node)],
+  listHealthChecks: (cluster, node) => [
+    checkQuorum(node),
+    checkForwarding(node),
+    ...(lacksFloatingAddress(cluster) ? [] : [checkBgp(node)]),
+  ],
   // Linode's route servers take up to 20 s to open a BGP session.
   healthMs: 40_000,
   move: lbMove,
 };
+
+/** Without a floating address, lb1 leaves without a failover, and also when it serves nobody any more. */
+async function checkBalancerLeave(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
+  const leave = await checkMemberLeave(context, cluster, node, []);
+  const isRefused = leave.refusal !== undefined && leave.refusal.code !== "no_holder";
+  if (isRefused || !isOnlyEntrance(cluster, node)) return leave;
+  const { online } = await readFact(context, cluster, peerOf(cluster, node) ?? node, pairStatus);
+  return { finding: `Nothing takes over from ${node.name}.`, stopsSites: true, member: online[node.name] === true };
+}
 
 const checkBgp = (node: Node): HealthCheck =>
   declareCheck("BGP", node, bgpSessionCount, (count) =>

@@ -1,7 +1,7 @@
 import { currentHolder } from "../../../src/cluster/pair/checks/readiness.ts";
 import { queryFact } from "../../../src/cluster/observation/query-node.ts";
 import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
-import { type Cluster, type Node, peerOf } from "../../../src/core/cluster/cluster.ts";
+import { isOnlyEntrance, type Cluster, type Node, peerOf } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import { nodeStep, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
@@ -14,6 +14,7 @@ import type { Condition } from "../wait-until-true.ts";
 import { waitForCondition } from "../wait-until-true.ts";
 import { withNagiosDowntime } from "../admin/with-nagios-downtime.ts";
 import { hasOnlyGoodCopy } from "../pair/sync-record.ts";
+import { entranceOutage } from "../balancer/no-floating-address.ts";
 
 /** What is lost with the memory of a machine, and what is not. */
 const losses: Record<Node["role"], string> = {
@@ -55,6 +56,7 @@ export async function planPowerRestart(
 }
 
 async function describeEffects(context: PlanContext, cluster: Cluster, node: Node): Promise<string> {
+  if (isOnlyEntrance(cluster, node)) return entranceOutage;
   if (await hasOnlyGoodCopy(context, cluster, node)) {
     return "It has the only good copy, so its peer does not take over: their service is down until it is back.";
   }
@@ -83,7 +85,7 @@ export function restartByPower(run: Run, cluster: Cluster, node: Node): Promise<
       await services.cloud.shutdown(node.linodeId, context);
       return { sentence: `${node.name} is off.`, changed: 1 };
     });
-    if (peer === undefined) return returnToService(run, cluster, node);
+    if (peer === undefined || isOnlyEntrance(cluster, node)) return returnToService(run, cluster, node);
     const step = { name: "take over", title: `Wait until ${peer.name} is active`, node: peer.name };
     const takeover = await waitForCondition(
       run,

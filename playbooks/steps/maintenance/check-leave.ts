@@ -12,13 +12,25 @@ import { listStandIns } from "../web/balancing.ts";
 import { LeaveAssessment } from "../../../src/cluster/observation/leave-assessment.ts";
 import { checkWebLeave } from "../../../src/cluster/web/checks/leave.ts";
 import { isPairRole } from "../../../src/core/cluster/roles.ts";
+import { entranceOutage, noFloatingAddressError } from "../balancer/no-floating-address.ts";
 
 /**
  * Checks for a plan that a node can be taken out of service; for an active node, also that its peer can take over.
+ * @param mayStopSites the plan shows `describeLeaveImpact`, and its run brings the node back
  * @throws OpsError the first check that fails
  */
-export async function planLeave(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
+export async function planLeave(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  { mayStopSites = false } = {},
+): Promise<LeaveAssessment> {
   const leave = await assess(context, cluster, node);
+  if (leave.stopsSites === true && !mayStopSites)
+    throw noFloatingAddressError(
+      cluster,
+      "A new size for the load balancers in nonet.yaml must wait for a later build.",
+    );
   const peer = peerOf(cluster, node);
   if (leave.active === true && peer !== undefined && isPairRole(peer.role)) {
     const move = moveToNode(cluster, peer.role, peer.name);
@@ -39,7 +51,8 @@ export function plannedRoleChange(cluster: Cluster, node: Node, { active }: Leav
 }
 
 /** What visitors notice while a node is out of service. */
-export function describeLeaveImpact({ name, role }: Node, { active, waits }: LeaveAssessment): string {
+export function describeLeaveImpact({ name, role }: Node, { active, waits, stopsSites }: LeaveAssessment): string {
+  if (stopsSites === true) return entranceOutage;
   if (active === true && isPairRole(role)) return joinSentences("One failover.", roleSteps[role].move.impact, waits);
   // This is only called once the checks have shown that the cluster runs without the node.
   return `No outage expected, but less redundancy while ${name} is out of service.`;

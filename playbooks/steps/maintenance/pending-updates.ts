@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { listDrained } from "../../../src/cluster/health/drained-nodes.ts";
-import { isDrained, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { isOnlyEntrance, isDrained, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Observed } from "../../../src/core/cluster/fact.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
@@ -10,6 +10,7 @@ import { restarts } from "../../../src/cluster/machine/ops/facts/restarts.ts";
 import { heldPackages, updates, Update } from "../../../src/cluster/machine/ops/facts/updates.ts";
 import { findDueRestarts, DueRestarts } from "../../../src/cluster/machine/checks/updates.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { joinSentences } from "../join-text.ts";
 
 /** Updates and restarts that a node needs. */
 export const PendingUpdates = z.object({
@@ -83,20 +84,22 @@ function requireKnown<T>(node: Node, observed: Observed<T>): T {
 
 /**
  * Lists the nodes that an upgrade may take out of service: not drained nodes, and not a node that serves alone because
- * all others of its role are drained.
+ * all others of its role are drained, or because there is no floating address.
  */
 export const listUpgradable = (cluster: Cluster): Node[] =>
   cluster.nodes.filter((node) => {
     const others = nodesWith(cluster, node.role).filter((other) => other !== node);
-    return !isDrained(node) && (others.length === 0 || !others.every(isDrained));
+    return !isDrained(node) && !isOnlyEntrance(cluster, node) && (others.length === 0 || !others.every(isDrained));
   });
 
-/** Says which nodes an upgrade skips because of a drain; empty if it skips none. */
+/** Says which nodes an upgrade skips, and until when; empty if it skips none. */
 export function describeSkipped(cluster: Cluster): string {
   const taken = listUpgradable(cluster);
-  const skipped = cluster.nodes.flatMap((node) => (taken.includes(node) ? [] : node.name));
+  const entrance = cluster.nodes.find((node) => isOnlyEntrance(cluster, node));
+  const skipped = cluster.nodes.flatMap((node) => (taken.includes(node) || node === entrance ? [] : node.name));
   const drained = listDrained(cluster).map(({ name }) => name);
-  return skipped.length === 0
-    ? ""
-    : `Skips ${joinWithAnd(skipped)} until the drain of ${joinWithAnd(drained)} has ended.`;
+  return joinSentences(
+    skipped.length > 0 && `Skips ${joinWithAnd(skipped)} until the drain of ${joinWithAnd(drained)} has ended.`,
+    entrance && `Skips ${entrance.name} until /cluster build ${cluster.blueprint.name} has added the floating address.`,
+  );
 }

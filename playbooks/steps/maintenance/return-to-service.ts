@@ -4,7 +4,7 @@ import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { z } from "zod";
 import { activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
-import { peerOf, isDrained, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { isOnlyEntrance, peerOf, isDrained, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { toFailure, OpsError } from "../../../src/core/util/errors.ts";
 import { endSentence } from "../../../src/core/util/format.ts";
 import { nodeStep, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
@@ -137,7 +137,10 @@ function findSilentPeer(run: Run, cluster: Cluster, node: Node, peer: Node): Pro
     const { pair, sync } = await queryByName(context, cluster, node, { pair: pairStatus, sync: syncState });
     const hasTakenOver =
       isAhead(findLastRecord([sync]), node.name) || (pair.known && currentHolder(pair.value) === node.name);
-    const value = hasTakenOver ? [back] : [back, findWayOut("lost", cluster.blueprint.name, peer.name)];
+    const value =
+      hasTakenOver || isOnlyEntrance(cluster, peer)
+        ? [back]
+        : [back, findWayOut("lost", cluster.blueprint.name, peer.name)];
     return { sentence: `${peer.name} does not answer.`, value };
   });
 }

@@ -76,7 +76,8 @@ function leaveService(run: Run, cluster: Cluster, node: Node, leave: LeaveAssess
     const silent = await setServiceState(context, cluster, node, drain);
     if (isOwn && leave.member === true) await convergeNode(context, cluster, node, standbyItem(node.name, true));
     if (isOwn) await resumeServices(context, cluster, node);
-    if (node.role !== "web" && leave.isOut !== true) await watchVisitors(context, cluster, failoverMs);
+    const shouldServe = leave.isOut !== true && leave.stopsSites !== true;
+    if (node.role !== "web" && shouldServe) await watchVisitors(context, cluster, failoverMs);
     const skipped = silent.length > 0 && `Skipped ${joinWithAnd(silent)}, which does not answer.`;
     return {
       sentence: joinSentences(endSentence(describeDrain({ ...node, drain })), skipped),

@@ -2,6 +2,7 @@ import { requireInService } from "../../../src/cluster/health/drained-nodes.ts";
 import { z } from "zod";
 import { pluralize } from "../../../src/core/util/format.ts";
 import {
+  lacksFloatingAddress,
   clusterTag,
   nodesWith,
   peerOf,
@@ -38,6 +39,7 @@ import { waitUntilTrue } from "../wait-until-true.ts";
 import { activeNodeOf } from "./active-nodes.ts";
 import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { findCurrentRecord, isAhead, isDataRole } from "../../../src/cluster/pair/checks/sync/record.ts";
+import { noFloatingAddressError } from "../balancer/no-floating-address.ts";
 
 /** Checks the preconditions of a failover that are specific to one role, such as DRBD's state for the storage. */
 export type RoleChecks = (
@@ -172,7 +174,7 @@ async function observePair(context: PlanContext, cluster: Cluster, role: PairRol
 
 /**
  * Finds the source and target of a failover. The target is the node named `to` or, without a name, the current standby.
- * @throws OpsError `unknown_node`, or `no_holder` when it is unknown which node is the standby
+ * @throws OpsError `unknown_node`, `no_floating_address`, or `no_holder` when it is unknown which node is the standby
  */
 export async function findMove(
   context: PlanContext,
@@ -180,6 +182,7 @@ export async function findMove(
   role: PairRole,
   to: string | undefined,
 ): Promise<PlannedRoleMove> {
+  if (role === "lb" && lacksFloatingAddress(cluster)) throw noFloatingAddressError(cluster);
   if (to !== undefined) return moveToNode(cluster, role, to);
   const observed = await queryRole(context, cluster, role, { status: pairStatus }, slowQueryTimeouts);
   const holders = new Set(observed.map(({ status }) => activeNodeOf(status)));

@@ -1,11 +1,12 @@
 import { pacemaker } from "../../../src/cluster/pair/ops/pacemaker.ts";
-import type { Role } from "../../../src/core/cluster/cluster.ts";
+import { isOnlyEntrance, type Cluster, type Role } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { joinSentences } from "../join-text.ts";
 import type { ServingNodes } from "./serving-nodes.ts";
 import { roleSteps } from "../roles.ts";
 import { isPairRole } from "../../../src/core/cluster/roles.ts";
+import { entranceOutage } from "../balancer/no-floating-address.ts";
 
 /** Changes of nodes, and what they cost. */
 export interface Rollout {
@@ -42,10 +43,14 @@ export const plannedFailover = (role: Role, from: string, to: string): PlannedCh
  * Computes risk and impact from what each change costs.
  * @param serving of all roles that have a change with a cost
  */
-export function assessRollout(changes: readonly PlannedChange[], serving: ReadonlyMap<Role, ServingNodes>): Rollout {
+export function assessRollout(
+  cluster: Cluster,
+  changes: readonly PlannedChange[],
+  serving: ReadonlyMap<Role, ServingNodes>,
+): Rollout {
   const impacts = [...serving].flatMap(([role, nodes]) => {
     const costly = changes.filter(({ node, disruption }) => disruption !== undefined && nodes.names.includes(node));
-    return costly.length === 0 ? [] : assessRole(role, nodes, costly);
+    return costly.length === 0 ? [] : assessRole(cluster, role, nodes, costly);
   });
   const isNoticed = impacts.some((impact) => impact.isNoticed);
   const ordered = impacts.toSorted((a, b) => Number(b.isNoticed) - Number(a.isNoticed));
@@ -64,7 +69,12 @@ export const addOutage = ({ effects }: Rollout, sentence: string): Pick<Rollout,
   impact: joinSentences(sentence, ...effects),
 });
 
-function assessRole(role: Role, { names, active }: ServingNodes, costly: readonly PlannedChange[]): RoleImpact[] {
+function assessRole(
+  cluster: Cluster,
+  role: Role,
+  { names, active }: ServingNodes,
+  costly: readonly PlannedChange[],
+): RoleImpact[] {
   const touched = names.filter((name) => costly.some(({ node }) => node === name));
   if (role === "web") {
     const sentence = `Requests wait while PHP restarts on ${touched.join()}, because no other web server serves.`;
@@ -84,6 +94,8 @@ function assessRole(role: Role, { names, active }: ServingNodes, costly: readonl
     });
   if (out.length === 0)
     return [...impacts, { steps: [], sentence: "Pairs have less redundancy for some seconds.", isNoticed: false }];
+  if (out.some((name) => isOnlyEntrance(cluster, { name })))
+    return [...impacts, { steps: [], sentence: `lb1 is taken out of service. ${entranceOutage}`, isNoticed: true }];
   const standby = names.find((name) => name !== active);
   const sentence = `${joinWithAnd(out.toSorted())} ${out.length === 1 ? "is out of service" : "are out of service in turn"}`;
   if (!isPairRole(role) || active === null || standby === undefined || !out.includes(active))

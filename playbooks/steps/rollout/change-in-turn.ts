@@ -2,7 +2,7 @@ import { drbdResource } from "../../../src/cluster/storage/ops/drbd.ts";
 import { revertChange } from "./revert-change.ts";
 import { checkLeave } from "../maintenance/check-leave.ts";
 import { shortId } from "../../../src/core/cards/run-summary.ts";
-import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+import { isOnlyEntrance, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { type Stage } from "../../../src/core/cluster/converge.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
@@ -106,6 +106,8 @@ export const withoutDisk = (stage: Stage): Stage => ({
 
 /** @throws OpsError `not_in_plan` if the node has become active since the plan was approved */
 async function requirePlannedFailover(context: PlanContext, run: Run, cluster: Cluster, node: Node): Promise<void> {
+  // Its plan has the outage of all sites instead of a failover.
+  if (isOnlyEntrance(cluster, node)) return;
   const planned = run.coverage?.plan?.changes;
   if (planned === undefined || planned.some(({ operation, key }) => operation === "placement" && key === node.role))
     return;

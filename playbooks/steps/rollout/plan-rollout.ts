@@ -119,7 +119,7 @@ async function completeRollout(
     changes.some(({ node, disruption }) => node === name && disruption !== undefined);
   const disrupted = roles.filter((role) => cluster.nodes.some((node) => node.role === role && isDisrupted(node)));
   const serving = disrupted.map(async (role) => [role, await findServingNodes(context, cluster, role)] as const);
-  const rollout = assessRollout(changes, new Map(await Promise.all(serving)));
+  const rollout = assessRollout(cluster, changes, new Map(await Promise.all(serving)));
   const moved = roles.filter((role) =>
     rollout.changes.some(({ operation, key }) => operation === "placement" && key === role),
   );

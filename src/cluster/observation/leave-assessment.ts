@@ -8,6 +8,8 @@ export const LeaveAssessment = z.object({
   refusal: Refusal.exactOptional(),
   /** The node is the active one of its pair, so a failover must come first. */
   active: z.boolean().exactOptional(),
+  /** Nothing can take over from the node, so all sites are down while it is out of service. */
+  stopsSites: z.boolean().exactOptional(),
   /** What that failover would wait for or interrupt; only set in plans. */
   waits: z.string().exactOptional(),
   /** The node is online in its pair, so Pacemaker must stop its resources. */

@@ -79,6 +79,8 @@ const forCluster: Readonly<Record<string, Describe>> = {
   "temporary servers": ({ field, want }) => `Keep ${field} ${want}`,
   "service state": ({ want }, { node }) => `${node} will be ${want}`,
   "database session": ({ have }, { node, key }) => `End session ${key} on ${node}: ${have}`,
+  "floating address": () => "Ask Linode for the floating address, and add it if it is granted",
+  "DNS records": ({ have }) => `Switch the DNS records at Linode from ${have} to the new address`,
   DNS: ({ field, want }) => `Add the TXT record ${field}: ${want}`,
 };
 

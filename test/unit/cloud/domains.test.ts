@@ -57,7 +57,7 @@ test("a text for an authority is there until all name servers have shown it", as
     return true;
   });
   await txtRecords.publish("_acme-challenge.example.org", "proof", context.signal);
-  expect(seen).toEqual([[{ type: "TXT", value: "proof" }]]);
+  expect(seen).toEqual([[{ type: "TXT", value: "proof", ttlSeconds: 300 }]]);
   await txtRecords.remove("_acme-challenge.example.org", "proof");
   expect(await cloud.domainRecords("_acme-challenge.example.org", context)).toEqual([]);
 });

@@ -1,4 +1,4 @@
-import type { Cluster, Node, Role } from "../../../core/cluster/cluster.ts";
+import { lacksFloatingAddress, type Cluster, type Node, type Role } from "../../../core/cluster/cluster.ts";
 import { readNodeProgram } from "../../../core/cluster/node-program.ts";
 import { listServedSites } from "../../../core/settings/served-site.ts";
 import { leftOutReport } from "../../web/ops/facts/left-out.ts";
@@ -57,12 +57,16 @@ const roomCheck = script("check_room", "Use by load balancers");
 
 const room = { ...roomCheck, command: `${roomCheck.command} ${leftOutReport}` };
 
+const bgpCheck = script("check_bgp", "Announcement of the public address", true);
+/** Takes the place of `bgpCheck` without a floating address: route servers open no session until an address is shared. */
+const idleBgpCheck = plugin(bgpCheck.name, bgpCheck.title, "check_dummy 0 no-floating-address");
+
 /** The checks of each role that do not depend on the hosted sites. */
 const nrpeChecks: Readonly<Record<Role, readonly NrpeCheck[]>> = {
   lb: [
     ...everywhere,
     ...pair,
-    script("check_bgp", "Announcement of the public address", true),
+    bgpCheck,
     plugin("check_balancer", "Balancer", "check_http -I 127.0.0.1 -p 8080 -u /healthz"),
     plugin(
       "check_site",
@@ -90,7 +94,9 @@ const nrpeChecks: Readonly<Record<Role, readonly NrpeCheck[]>> = {
 export const domainsCheck = script("check_domains", siteCheck, true);
 
 /** Lists the monitoring checks of a node. Web servers also check the sites themselves, by their domains. */
-export function checksOf({ blueprint }: Cluster, { role }: Node): readonly NrpeCheck[] {
-  const hasSites = role === "web" && listServedSites(blueprint).length > 0;
+export function checksOf(cluster: Cluster, { role }: Node): readonly NrpeCheck[] {
+  if (role === "lb" && lacksFloatingAddress(cluster))
+    return nrpeChecks.lb.map((check) => (check === bgpCheck ? idleBgpCheck : check));
+  const hasSites = role === "web" && listServedSites(cluster.blueprint).length > 0;
   return hasSites ? [...nrpeChecks[role], domainsCheck] : nrpeChecks[role];
 }

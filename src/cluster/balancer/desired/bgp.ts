@@ -1,4 +1,4 @@
-import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
+import { lacksFloatingAddress, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../../core/cluster/node-program.ts";
 import { operationsOf, type Cib, type Primitive } from "../../pair/ops/cib.ts";
@@ -18,14 +18,14 @@ import { routeServers } from "./route-servers.ts";
  * restart is off, so the route is withdrawn as soon as a session ends.
  */
 function frrConf(cluster: Cluster, node: Node): string {
-  const { address } = cluster.floating.lb;
+  const announced = lacksFloatingAddress(cluster) ? "deny any" : `permit ${cluster.floating.lb.address}/32`;
   const peers = routeServers(cluster.blueprint);
   return `frr defaults traditional
 hostname ${node.name}
 log syslog informational
 service integrated-vtysh-config
 !
-ip prefix-list public seq 5 permit ${address}/32
+ip prefix-list public seq 5 ${announced}
 !
 route-map announced permit 10
  match interface lo
@@ -85,6 +85,7 @@ export function bgpStages(cluster: Cluster, node: Node): Stage[] {
   const conf = "/etc/frr/frr.conf";
   const daemonsFile = "/etc/frr/daemons";
   const frrOwner = { mode: "0640", owner: "frr", group: "frr" };
+  const restartCost = lacksFloatingAddress(cluster) ? null : "outage";
   return [
     {
       name: "announcement configuration",
@@ -97,9 +98,7 @@ export function bgpStages(cluster: Cluster, node: Node): Stage[] {
     },
     {
       name: "announcement",
-      items: [
-        unitItem("frr.service", { restartCost: "outage", watch: [conf, daemonsFile], validate: ["vtysh", "-C"] }),
-      ],
+      items: [unitItem("frr.service", { restartCost, watch: [conf, daemonsFile], validate: ["vtysh", "-C"] })],
     },
   ];
 }

@@ -1,4 +1,4 @@
-import type { Cluster } from "../../../core/cluster/cluster.ts";
+import { lacksFloatingAddress, type Cluster } from "../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../core/cluster/converge.ts";
 import { desiredItem } from "../../../core/cluster/operation.ts";
 import type { ClusterSecrets, FencingAccess } from "../../../core/cluster/secrets.ts";
@@ -10,7 +10,7 @@ import { floatingAddress, vip } from "../../pair/desired/floating.ts";
 
 /** The Pacemaker configuration of the balancer pair. */
 export function lbCib(cluster: Cluster, access: FencingAccess | null): Cib {
-  return pairCib(cluster, "lb", access, {
+  const cib = pairCib(cluster, "lb", access, {
     resources: [
       clonedService("nginx", 60),
       { kind: "clone", primitive: bgpSessions, meta: { interleave: "true" } },
@@ -19,6 +19,8 @@ export function lbCib(cluster: Cluster, access: FencingAccess | null): Cib {
     follows: [{ resource: vip, after: "nginx-clone" }],
     prefers: bgpLocationRule,
   });
+  // Visitors reach only lb1 then, so lb2 must never count as active.
+  return lacksFloatingAddress(cluster) ? { ...cib, avoids: [...cib.avoids, { resource: vip, node: "lb2" }] } : cib;
 }
 
 /** Configures the Pacemaker resources of the balancer pair. This runs on one of its nodes, once both are online. */

@@ -49,7 +49,9 @@ export function expectedPorts(cluster: Cluster, from: Origin, flows: readonly Fl
 
 function floatingPorts(cluster: Cluster, from: Origin, vlan: boolean, flows: readonly Flow[]): ExpectedPorts[] {
   return pairRoles.flatMap((role) => {
-    const { address, nic } = cluster.floating[role];
+    const { address, nic, isOwn } = cluster.floating[role];
+    // lb1's own address is listed with its node.
+    if (isOwn === true) return [];
     const to = cluster.nodes.find((node) => node.role === role);
     if (to === undefined || (from !== "internet" && from.role === role) || (nic === "eth1" && !vlan)) return [];
     const open = openPorts(cluster, from, to, nic, flows);

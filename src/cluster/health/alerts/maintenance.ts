@@ -5,7 +5,7 @@ import type {
   CloudMaintenance,
   CloudNotification,
 } from "../../../core/cluster/cloud-announcements.ts";
-import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
+import { isOnlyEntrance, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
 import type { Observed } from "../../../core/cluster/fact.ts";
 import { formatDateTime, joinWithAnd, toSingleLine } from "../../../core/util/format.ts";
 import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "../../observation/alert.ts";
@@ -34,7 +34,7 @@ export function checkMaintenance(
     const reported = new Set(planned.map(({ node }) => node.linodeId));
     return checkResult(
       ...pairRoles.map((role) => checkPair(role, planned)),
-      ...planned.map(({ node, maintenance: work }) => toAlert(node, work, now)),
+      ...planned.map(({ node, maintenance: work }) => toAlert(cluster, node, work, now)),
       ...notifications.map((one) => checkNotification(cluster, one, reported, now)),
     );
   });
@@ -55,27 +55,32 @@ const actions: Readonly<Record<string, string>> = {
   live_migration: "live-migrates",
 };
 
-function toAlert({ name, role }: Node, { type, started, at, reason }: CloudMaintenance, now: number): Alert {
+function toAlert(cluster: Cluster, node: Node, { type, started, at, reason }: CloudMaintenance, now: number): Alert {
+  const { name } = node;
   const what = actions[type] ?? `does maintenance (${toSingleLine(type)}) on`;
   const when = started ? "now" : formatTimeUntil(at, now);
   return {
     ...identifyAlert("maintenance", { node: name }),
     severity: started || at === null || at - now < soonMs ? "warning" : "info",
     title: `Linode ${what} ${name} ${when}`,
-    text: describeEffect(role, type),
+    text: describeEffect(cluster, node, type),
     facts: [...(at === null ? [] : [["when", formatDateTime(at)] as const]), ["reason", toSingleLine(reason)]],
   };
 }
 
-function describeEffect(role: Node["role"], type: string): string {
+function describeEffect(cluster: Cluster, node: Node, type: string): string {
   if (type === "live_migration") return "It keeps running, apart from a short pause.";
-  const down =
-    role === "web" || role === "admin"
-      ? "The cluster runs without it."
-      : `If it is active then, its peer takes over. To avoid the interruption, run /failover ${role} beforehand.`;
+  const down = describeAbsence(cluster, node);
   // The type `migrate` does not say whether Linode can migrate the machine live.
   if (type === "migrate") return `It keeps running if Linode can migrate it live, and is down otherwise. ${down}`;
   return `It ${type in actions ? "is" : "may be"} down during the maintenance. ${down}`;
+}
+
+function describeAbsence(cluster: Cluster, node: Node): string {
+  if (node.role === "web" || node.role === "admin") return "The cluster runs without it.";
+  if (isOnlyEntrance(cluster, node))
+    return `All sites are down with it, unless /cluster build ${cluster.blueprint.name} has added the floating address by then.`;
+  return `If it is active then, its peer takes over. To avoid the interruption, run /failover ${node.role} beforehand.`;
 }
 
 function checkPair(role: PairRole, planned: readonly PlannedMaintenance[]): Alert | null {

@@ -1,5 +1,5 @@
-import type { PairRole } from "../../../core/cluster/cluster.ts";
-import { valueIfKnown, type Observed } from "../../../core/cluster/fact.ts";
+import { lacksFloatingAddress, type PairRole } from "../../../core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../core/cluster/fact.ts";
 import { joinWithAnd } from "../../../core/util/format.ts";
 import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
 import { vip } from "../../pair/desired/floating.ts";
@@ -13,21 +13,19 @@ import {
   unknownCell,
   addressHolders,
   type NodeObservation,
-  type ProviderObservation,
   type ClusterObservation,
   type ConsistencyRow,
 } from "../../observation/observation.ts";
 
 /** Which node has a floating address, according to Linode, Pacemaker, the kernels and ARP replies. */
 export function addressRow(observation: ClusterObservation, role: PairRole): ConsistencyRow {
-  const { cluster, provider } = observation;
-  const { address } = cluster.floating[role];
+  const { address } = observation.cluster.floating[role];
   const observations = observationsOfRole(observation, role);
   const holders = addressHolders(observations, address);
   const resource = resourceLocations(observations, vip);
   const arp = checkArp(observation, role, holders);
   // Linode does not know addresses on the VLAN.
-  const route = role === "lb" ? checkRouting(provider, address, holders) : { text: emptyCell, findings: [] };
+  const route = role === "lb" ? checkRouting(observation, holders) : { text: emptyCell, findings: [] };
   const findings = missingObservations(observations, ({ interfaces }) => interfaces);
   const isComplete = findings.length === 0;
   if (holders.length > 1)
@@ -92,7 +90,12 @@ const findOwner = (observations: readonly NodeObservation[], who: string): strin
   observations.find(({ node, interfaces }) => node.name === who || valueIfKnown(interfaces)?.macs.includes(who))?.node
     .name;
 
-function checkRouting(provider: Observed<ProviderObservation>, address: string, holders: readonly string[]) {
+function checkRouting({ cluster, provider }: ClusterObservation, holders: readonly string[]) {
+  const { address } = cluster.floating.lb;
+  if (lacksFloatingAddress(cluster)) {
+    const note = `there is no floating address, so the sites are served at lb1's own and lb2 cannot take over; /cluster build ${cluster.blueprint.name} asks Linode for one`;
+    return { text: "lb1, not floating", findings: [createFinding("note", note)] };
+  }
   if (!provider.known) return { text: unknownCell, findings: [] };
   const all = Object.entries(provider.value.addresses);
   const own = all.flatMap(([name, has]) => (has.own.includes(address) ? [name] : []));

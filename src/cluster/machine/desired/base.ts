@@ -1,6 +1,6 @@
 import { dropInItems, keepRetrying, loadedUnitItem } from "../ops/unit-files.ts";
 import { pairRoles } from "../../../core/cluster/blueprint.ts";
-import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
+import { isOnlyEntrance, toManagedAddress, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../core/cluster/converge.ts";
 import { desiredItem, type DesiredItem } from "../../../core/cluster/operation.ts";
 import type { KeyPair } from "../../../core/cluster/secrets.ts";
@@ -77,11 +77,12 @@ function ownPackageStages(cluster: Cluster, node: Node): Stage[] {
     : [{ name: "own packages", items: [desiredItem(apt, { packages, keepsOthers: true })] }];
 }
 
-export const publicAddressItem = ({ floating }: Cluster, { ipv4 }: Node): DesiredItem =>
+export const publicAddressItem = ({ floating }: Cluster, { name, ipv4 }: Node): DesiredItem =>
   desiredItem(publicAddress, {
     address: `${ipv4.address}/${ipv4.prefix}`,
     gateway: ipv4.gateway,
-    floatingAddress: floating.lb.address,
+    // lb1 keeps its own address, also while that is the public one.
+    floatingAddress: isOnlyEntrance({ floating }, { name }) ? toManagedAddress(floating.lb) : floating.lb.address,
     usesDhcp: false,
     hasFloatingAddress: false,
   });

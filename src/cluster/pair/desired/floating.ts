@@ -1,4 +1,4 @@
-import { pairRoles, type Cluster, type Floating, type Role } from "../../../core/cluster/cluster.ts";
+import { toManagedAddress, pairRoles, type Cluster, type Floating, type Role } from "../../../core/cluster/cluster.ts";
 import { readNodeProgram } from "../../../core/cluster/node-program.ts";
 import { operationsOf, type Primitive } from "../ops/cib.ts";
 import type { ArpTarget } from "../ops/facts/arp.ts";
@@ -24,7 +24,8 @@ export const isBgpRouted = ({ nic }: Floating): boolean => nic === "eth0";
  *   address can prompt their clients to reconnect at once
  */
 export function floatingAddress(floating: Floating, connections?: string): Primitive {
-  const { address, prefix, nic } = floating;
+  const { prefix, nic } = floating;
+  const address = toManagedAddress(floating);
   const place = isBgpRouted(floating) ? { address, prefix: "32", nic: "lo" } : { address, prefix: String(prefix), nic };
   return {
     id: vip,
