@@ -9,6 +9,7 @@ import type { Config } from "../../../../src/config/config.ts";
 import { liveConfig } from "../../../../src/config/reload.ts";
 import { machineOwner } from "../../../../src/config/state-dir.ts";
 import { storedContent } from "../../../../src/features/hosting/sites/ops/facts/site-content.ts";
+import { storeSampleBackups } from "../sample-backups.ts";
 import { createMachines, findSimulatedCluster, simulateNodes } from "../simulated-access.ts";
 import type { World } from "./faults.ts";
 import { acceptOtherName } from "./other-name.ts";
@@ -41,6 +42,9 @@ export interface Stage {
   look(): Promise<Scene>;
 }
 
+/** As often as a real database backs up its logs. */
+const backupIntervalMs = 5 * 60_000;
+
 export async function openStage(config: Config): Promise<Stage> {
   const machines = createMachines();
   const opened = Promise.withResolvers<{ readonly state: Parameters<NodeAccess>[0]; readonly cloud: Cloud }>();
@@ -68,6 +72,7 @@ export async function openStage(config: Config): Promise<Stage> {
   const { state, cloud } = await opened.promise;
   const { clusters, monitor } = state;
   let isBuilt = false;
+  let backedUpAt = 0;
 
   async function look(): Promise<Scene> {
     const { runs: unfinished, ended, notices } = await bot.api.getOverview(caller);
@@ -81,6 +86,11 @@ export async function openStage(config: Config): Promise<Stage> {
     else if (isComplete && runs.length === 0 && ended[0]?.result?.ok === true) isBuilt = true;
     const simulated = isBuilt ? await findSimulatedCluster(clusters, machines, clusterName) : undefined;
     if (simulated !== undefined && runs.length === 0) await addPast(state, simulated);
+    if (simulated?.cutOff?.size === 0 && runs.length === 0 && Date.now() - backedUpAt >= backupIntervalMs) {
+      const backups = await state.vault.backups.read(clusterName);
+      await storeSampleBackups(cloud, backups);
+      if (backups !== null) backedUpAt = Date.now();
+    }
     // Nobody waits a minute for a chart here.
     await state.metricHistory.flush();
     const lastChange = Date.parse(ended.find(({ approval }) => approval !== null)?.finishedAt ?? "") || 0;
