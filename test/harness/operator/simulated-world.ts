@@ -1,3 +1,4 @@
+import { storeSampleBackups } from "../../../packages/demo/src/sample-backups.ts";
 import {
   cutOffRegion,
   findSimulatedCluster,
@@ -77,6 +78,7 @@ export function createWorld(machines: SimulatedMachines) {
   async function inflict(fault: FaultName, target: string): Promise<string[]> {
     const simulated = await findCluster();
     if (fault === "lose-region") {
+      await storeSampleBackups(getBot().cloud, await getBot().state.vault.backups.read("demo"));
       cutOffRegion(machines, simulated);
       return [simulated.cluster.blueprint.regions.cluster];
     }
