@@ -75,6 +75,8 @@ function describeProvider({ provider }: RegionView): string {
 
 function describeBackups({ backups }: RegionView, now: number): string {
   if (backups === null) return "none";
+  if (backups.databases == null && backups.files == null)
+    return "of unknown age; the plan of a failover reads it from the buckets";
   const formatAge = (at: number) => formatDuration(Math.max(1, Math.ceil((now - at) / minuteMs)) * minuteMs);
   const describe = (at: number | null | undefined) =>
     at == null ? "of unknown age" : `up to ${formatUtcTime(at)} (${formatAge(at)} ago)`;
