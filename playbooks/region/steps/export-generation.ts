@@ -14,7 +14,7 @@ import {
   sendLaterTransactions,
 } from "../../../src/features/backups/ops/later-writes.ts";
 import { adminOf, findNode } from "../../steps/load-cluster.ts";
-import { findGeneration } from "../../steps/machines/other-generation.ts";
+import { findGeneration } from "./in-generation.ts";
 import { findLaterWrites, LaterWrites, type ExportSource } from "./find-later-writes.ts";
 
 /** Retired machines whose successors have restored their backups. */
