@@ -5,7 +5,9 @@ import { isAboutPages } from "./consequences.ts";
 
 /** Commands that never cause a failover. Any other command, such as one of an extension, may move any role. */
 const leavesRoles =
-  /^\/(site|repair|install|backup|weekly backup|firewall|db|mail) |^\/cluster (delete-copies|export-retired|grow|spread) |^\/nights (?!upgrade )/;
+  /^\/(site|repair|install|backup|weekly backup|firewall|db|mail) |^\/cluster (delete-copies|grow|spread) |^\/nights (?!upgrade )/;
+/** Commands that touch only machines which a region failover has left behind. */
+const concernsRetired = /^\/(retire machines|cluster (delete|export)-retired) /;
 /** Commands that power machines off, or that deal with a machine that is off. */
 const switchesOff =
   /^\/node (reboot|replace|confirm-dead) |^\/cluster (upgrade|scale|destroy) |^\/nights upgrade |^\/cluster drill \S+ hard$/;
@@ -18,6 +20,7 @@ export const isRegionFailover = (command: string): boolean => command.startsWith
 /** Whether a run can move the active role of a pair: `/failover db prod` only that of the databases. */
 export function canMoveRole({ command }: ChangingRun, { nodes }: Cluster, role: PairRole): boolean {
   if (isRegionFailover(command)) return true;
+  if (concernsRetired.test(command)) return false;
   const [, moved] = /^\/failover (\w+)/.exec(command) ?? [];
   const node = nodes.find(({ name }) => name === nodeOf(command));
   return !leavesRoles.test(command) && (moved ?? role) === role && (node?.role ?? role) === role;
@@ -30,6 +33,7 @@ export const canSwitchOff = ({ command }: ChangingRun, node: string): boolean =>
 /** Whether a run can have caused an alert about a lost node or a failing role. */
 function canCause({ command }: ChangingRun, { nodes }: Cluster, alert: AlertSubject): boolean {
   if (isRegionFailover(command)) return true;
+  if (concernsRetired.test(command)) return findScope(alert) !== "role";
   const named = nodes.find(({ name }) => name === nodeOf(command));
   if (alert.kind === "node gone") return named === undefined && !leavesMachines.test(command);
   const role = command.startsWith("/repair ") ? "db" : (/^\/failover (\w+)/.exec(command)?.[1] ?? named?.role);

@@ -26,6 +26,7 @@ test("of all commands, these can be why another database is active", async () =>
     "/cluster scale demo",
     "/cluster upgrade demo",
     "/failover db demo",
+    "/failover region demo",
     "/nights upgrade demo",
     "/node confirm-dead demo",
     "/node drain demo",
