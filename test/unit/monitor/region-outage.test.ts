@@ -80,6 +80,12 @@ test("machines that were only switched off are booted", async () => {
   expect(new Set(open.map(([, command]) => command?.split(" prod")[0]))).toEqual(new Set(["/node rejoin"]));
 });
 
+test("machines that are offline in a region with a declared outage are not booted", async () => {
+  const declare: Fault = ({ nodes }) =>
+    void Object.assign(nodes.reached.cloud, { regions: async () => [{ id: "us-ord", status: "outage" }] });
+  expect(listOpen((await inflict(combine(loseRegion("offline"), declare))).notices)).toEqual(offer(leave));
+});
+
 test("a round that asks only the pair that was missed first still finds the whole region", async () => {
   const { notices } = await inflict(
     combine(loseRegion("stopped"), (stage) => (stage.stopped = ["db1"])),

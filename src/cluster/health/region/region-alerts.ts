@@ -68,9 +68,9 @@ function describeAdmin(observation: ClusterObservation, { isAdminSilent, pinged 
 
 function describeProvider({ provider }: RegionView): string {
   if (!provider.known) return `does not answer (${provider.why})`;
-  const { machines, status } = provider.value;
+  const { machines, hasOutage } = provider.value;
   const states = [...Map.groupBy(machines, (state) => state)].map(([state, all]) => `${all.length} ${state}`);
-  return `machines: ${joinWithAnd(states)}${status === null ? "" : `; region: ${status}`}`;
+  return `machines: ${joinWithAnd(states)}${hasOutage ? "; it reports an outage of the region" : ""}`;
 }
 
 function describeBackups({ backups }: RegionView, now: number): string {

@@ -9,8 +9,8 @@ import { observeValue, queryNode, type NodeContext } from "../../observation/que
 
 /** What others know of a region in which no node answers Nonet. */
 export interface RegionView {
-  /** The state of each machine in the region, and the region's own status (`ok`, `outage`) if Linode has told it. */
-  readonly provider: Observed<{ readonly machines: readonly string[]; readonly status: string | null }>;
+  /** The state of each machine in the region, and whether Linode has declared an outage there, which Nonet learns up to ten minutes late. */
+  readonly provider: Observed<{ readonly machines: readonly string[]; readonly hasOutage: boolean }>;
   readonly isAdminSilent: boolean;
   /** How many nodes answered the last ping of Nagios; `null` if Nagios has no current results. */
   readonly pinged: number | null;
@@ -29,9 +29,7 @@ const ordinaryStates = new Set(["offline", "gone", "shutting_down", "deleting", 
 
 /** Whether the machines of a silent region were only switched off or deleted. */
 export const isSwitchedOff = ({ provider }: Pick<RegionView, "provider">): boolean =>
-  provider.known &&
-  provider.value.status !== "outage" &&
-  provider.value.machines.every((state) => ordinaryStates.has(state));
+  provider.known && !provider.value.hasOutage && provider.value.machines.every((state) => ordinaryStates.has(state));
 
 /** Whether the region is silent for a reason that no command about a single node can end. */
 export function isRegionDark(observation: ClusterObservation): boolean {
@@ -59,7 +57,7 @@ export async function readRegionView(context: NodeContext, cluster: Cluster): Pr
 
 const providerTimeoutMs = 4000;
 
-/** Uses no cached answer, and makes no request about a single machine, which may fail with its region. */
+/** Reads the machines afresh, and makes no request about a single one, which may fail with its region. */
 async function askProvider({ services: { cloud }, signal }: NodeContext, cluster: Cluster) {
   const { name, regions } = cluster.blueprint;
   const limited = {
@@ -73,8 +71,8 @@ async function askProvider({ services: { cloud }, signal }: NodeContext, cluster
   const machines = cluster.nodes
     .filter(isInRegion)
     .map(({ linodeId }) => found.value.find(({ id }) => id === linodeId)?.status ?? "gone");
-  const status = valueIfKnown(all)?.find(({ id }) => id === regions.cluster)?.status ?? null;
-  return { known: true, value: { machines, status } } as const;
+  const hasOutage = valueIfKnown(all)?.find(({ id }) => id === regions.cluster)?.status === "outage";
+  return { known: true, value: { machines, hasOutage } } as const;
 }
 
 /** Nagios pings each node every 30 s, so an older result shows that it has stopped. */
