@@ -64,7 +64,7 @@ export async function openSimulatedStage(chatName: ChatName, release?: string) {
     const needsBackups = blows.some(({ fault }) => faultKinds[fault].needsBackups === true);
     // The object storage cannot be copied with the site, so backups begin here.
     const backups = needsBackups && { storage: await startStorage(0) };
-    const bot = stack.adopt(await openSite(version, site, cluster, { ...options, ...backups }), ({ close }) => close());
+    const bot = stack.adopt(await openSite(version, site, cluster, { ...options, ...backups }), (one) => one.close());
     if (needsBackups) {
       const { result: enabled } = await bot.type("/backup enable demo");
       if (!enabled.ok) throw new Error(enabled.verdict);
