@@ -21,7 +21,7 @@ export interface RegionOutage {
 }
 
 /** The time that the admin node gets to notice a silence: until then, its last results may be from before. */
-const witnessMs = 45_000;
+const noticingMs = 45_000;
 /** The time that the nodes get to boot and to form their pairs. */
 const startingMs = 5 * minuteMs;
 
@@ -71,7 +71,7 @@ export function followRegion(before: RegionOutage | null, found: CheckResult, ro
     return { result: holdBack((alert) => alert.kind !== "reach" && dependsOnRegion(alert)), outage: null };
   if (trouble !== undefined) {
     const { code, alert } = trouble;
-    const isDue = isOpen || code === "dark" || code === "moving" || now - since >= witnessMs;
+    const isDue = isOpen || code === "dark" || code === "moving" || now - since >= noticingMs;
     // No run but the move itself explains the silence of a whole region.
     const own: Alert = code === "moving" ? alert : { ...alert, always: true };
     return { result: holdBack(dependsOnRegion, ...(isDue ? [own] : [])), outage: lasting };
