@@ -78,8 +78,8 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
   return predecessor === undefined ? result : addRetirement(result, predecessor, await retirement);
 }
 
-/** Adds what has become of the machines that the cluster has left. @param untold labels of those that could not be retired yet */
-function addRetirement(result: HelpfulResult, predecessor: Generation, untold: readonly string[]): HelpfulResult {
+/** Adds what has become of the machines that the cluster has left. @param unretired labels of those that could not be retired yet */
+function addRetirement(result: HelpfulResult, predecessor: Generation, unretired: readonly string[]): HelpfulResult {
   const { name, regions } = predecessor.blueprint;
   const isLossless = predecessor.isFullyBackedUp === true;
   const text = joinLines(
@@ -87,7 +87,7 @@ function addRetirement(result: HelpfulResult, predecessor: Generation, untold: r
     isLossless
       ? `Nothing was lost: the old machines accepted no write after the last backup.`
       : `Later writes are only on the old machines. Nonet offers their export once ${regions.cluster} answers.`,
-    untold.length > 0 && `Nonet retires ${nameSome(untold)} as soon as they answer.`,
+    unretired.length > 0 && `Nonet retires ${nameSome(unretired)} as soon as they answer.`,
     `The old machines are billed until you run /cluster delete-retired ${name}.`,
   );
   return { ...result, text };

@@ -5,7 +5,7 @@ import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { nameSome, pluralize } from "../../../src/core/util/format.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { listGenerationMachines, priceMachines, sumPrices } from "./generations.ts";
-import { listUntold } from "./retire.ts";
+import { listUnretired } from "./retire.ts";
 
 const origins: Readonly<Record<Generation["state"], string>> = {
   retired: "Retired",
@@ -22,10 +22,10 @@ export async function describeGenerations(context: PlanContext, name: string): P
     );
     const count = priced.known ? priced.value.length : Object.keys(inventory.nodes).length;
     const price = formatPrice(priced.known ? sumPrices(priced.value) : null);
-    const untold = (await listUntold(context.services, generation)).map(({ label }) => label);
+    const unretired = (await listUnretired(context.services, generation)).map(({ label }) => label);
     return joinSentences(
-      `${origins[state]}: ${pluralize(count, "machine")} for ${blueprint.regions.cluster}, price ${price}, until /cluster delete-retired ${name}.`,
-      untold.length > 0 && `Nonet has not reached ${nameSome(untold)} since.`,
+      `${origins[state]}: ${pluralize(count, "machine")} for ${blueprint.regions.cluster}. Their price is ${price}, until /cluster delete-retired ${name}.`,
+      unretired.length > 0 && `Nonet has not reached ${nameSome(unretired)} since.`,
       hasUnexportedWrites(generation) && `Their last writes are not exported: /cluster export-retired ${name}.`,
     );
   };

@@ -104,13 +104,13 @@ export async function planFailover(context: PlanContext, name: ClusterName, regi
     input: { cluster: name, region: to },
     summary: joinSentences(
       `Builds ${name} in ${to}, with admin1 in ${admin}, restores all sites there, and retires the machines in ${from} for good.`,
-      lossReason !== null && `No last backup is certain, because ${lossReason}. ${newest}`,
+      lossReason !== null && `It cannot move without loss, because ${lossReason}.`,
       ...describeDomainSwitch(domains),
     ),
     impact:
       lossReason === null
         ? `Nothing is lost. Once the new machines are ready, all sites are paused for ${pause}, plus the TTL of their DNS records.`
-        : "What was written since those backups began is lost to the sites. If the old machines return, it can be exported.",
+        : `${newest} The sites lose what was written since these began. That can be exported if the old machines return.`,
     warnings: listSentences(
       ...machines.warnings,
       ...describeSharedRegion(blueprint, access.region),

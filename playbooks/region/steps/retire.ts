@@ -28,12 +28,12 @@ export async function listReachable(
 const snapshotOf = ({ linodeId }: Node): string => `retired machine ${linodeId}`;
 
 /** The machines of a retired generation that have yet to learn it from the bot. */
-export async function listUntold({ snapshots }: Services, generation: Generation): Promise<Node[]> {
+export async function listUnretired({ snapshots }: Services, generation: Generation): Promise<Node[]> {
   const cluster = generation.state === "retired" ? joinRetired(generation) : undefined;
   if (cluster === undefined) return [];
   const nodes = cluster.nodes.filter((node) => retirementStages(cluster, node).length > 0);
-  const told = await Promise.all(nodes.map((node) => snapshots.last(cluster.blueprint.name, snapshotOf(node))));
-  return nodes.filter((_, at) => told[at] === undefined);
+  const marks = await Promise.all(nodes.map((node) => snapshots.last(cluster.blueprint.name, snapshotOf(node))));
+  return nodes.filter((_, at) => marks[at] === undefined);
 }
 
 /** Returns why a machine could not be retired; `null` if it was. */
@@ -53,9 +53,9 @@ export function retireMachines(run: Run, name: string): Promise<string[]> {
     const outcomes = await Promise.all(
       generations.map(async (generation) => {
         const cluster = joinRetired(generation);
-        const untold = await listUntold(run.services, generation);
+        const unretired = await listUnretired(run.services, generation);
         return Promise.all(
-          untold.map(async (node) => ({ node, why: cluster && (await retireMachine(context, cluster, node)) })),
+          unretired.map(async (node) => ({ node, why: cluster && (await retireMachine(context, cluster, node)) })),
         );
       }),
     );

@@ -1,4 +1,4 @@
-import { listUntold } from "../../../playbooks/region/steps/retire.ts";
+import { listUnretired } from "../../../playbooks/region/steps/retire.ts";
 import { checkObserved, checkResult, type Alert } from "../../cluster/observation/alert.ts";
 import { periodicCheck } from "../../cluster/observation/periodic-check.ts";
 import { hasUnexportedWrites } from "../../core/cluster/generation.ts";
@@ -10,8 +10,9 @@ async function listExportable(services: Services, name: string): Promise<string[
   const regions: string[] = [];
   for (const generation of await services.clusters.generations.list(name)) {
     if (!hasUnexportedWrites(generation) || generation.recoveryPoint === undefined) continue;
-    const untold = await listUntold(services, generation);
-    if (untold.every(({ role }) => role !== "db" && role !== "nfs")) regions.push(generation.blueprint.regions.cluster);
+    const unretired = await listUnretired(services, generation);
+    if (unretired.every(({ role }) => role !== "db" && role !== "nfs"))
+      regions.push(generation.blueprint.regions.cluster);
   }
   return regions;
 }

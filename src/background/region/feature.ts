@@ -1,17 +1,31 @@
 import { retireReturnedMachines } from "../../../playbooks/region/retire-machines.ts";
-import { listReachable, listUntold } from "../../../playbooks/region/steps/retire.ts";
+import { listReachable, listUnretired } from "../../../playbooks/region/steps/retire.ts";
 import { joinRetired } from "../../core/cluster/generation.ts";
-import type { Feature, FeatureContext } from "../feature.ts";
+import { minuteMs } from "../../core/util/time-units.ts";
+import type { BackgroundJob, Feature, FeatureContext } from "../feature.ts";
 import { exportCheck } from "./export-check.ts";
 
+/** A machine that has just booted may fail once. One that keeps failing must not fill the list of runs. */
+const longestRetryMs = 10 * minuteMs;
+
 /** Starts the retirement of old machines as soon as one of them answers. */
-async function retireReturned({ services, engine, signal }: FeatureContext, name: string): Promise<void> {
-  for (const generation of await services.clusters.generations.list(name)) {
-    const cluster = joinRetired(generation);
-    const untold = await listUntold(services, generation);
-    if (cluster === undefined || (await listReachable({ services, signal }, cluster, untold)).length === 0) continue;
-    await engine.start(retireReturnedMachines, { cluster: name }, "nonet");
-  }
+function createRetirementJob({ services, engine, signal }: FeatureContext): BackgroundJob["visit"] {
+  /** By the id of a machine. */
+  const attempts = new Map<number, { readonly count: number; readonly retryAt: number }>();
+  return async (name) => {
+    for (const generation of await services.clusters.generations.list(name)) {
+      const cluster = joinRetired(generation);
+      const now = services.clock.now();
+      const unretired = await listUnretired(services, generation);
+      const due = unretired.filter(({ linodeId }) => now >= (attempts.get(linodeId)?.retryAt ?? 0));
+      const returned = cluster === undefined ? [] : await listReachable({ services, signal }, cluster, due);
+      for (const { linodeId } of returned) {
+        const count = attempts.get(linodeId)?.count ?? 0;
+        attempts.set(linodeId, { count: count + 1, retryAt: now + Math.min(count * minuteMs, longestRetryMs) });
+      }
+      if (returned.length > 0) await engine.start(retireReturnedMachines, { cluster: name }, "nonet");
+    }
+  };
 }
 
 /** Looks after the machines that a cluster has left behind in another region. */
@@ -19,6 +33,6 @@ export const retirement: Feature = {
   checks: [exportCheck],
   createBackgroundJob: (context) => ({
     failure: "The old machines of a cluster could not be retired.",
-    visit: (name) => retireReturned(context, name),
+    visit: createRetirementJob(context),
   }),
 };

@@ -47,7 +47,11 @@ afterAll(async () => {
 
 async function call(method: string, path: string, body?: object): Promise<unknown> {
   const headers = { Authorization: `Bearer ${bench.token}`, "Content-Type": "application/json" };
-  const answer = await fetch(`${bench.apiUrl}/v4/${path}`, { method, headers, ...(body && { body: JSON.stringify(body) }) });
+  const answer = await fetch(`${bench.apiUrl}/v4/${path}`, {
+    method,
+    headers,
+    ...(body && { body: JSON.stringify(body) }),
+  });
   expect(answer.status).toBe(200);
   return answer.json();
 }
@@ -95,14 +99,16 @@ it("serves at lb1's own address while Linode wants a ticket, and says what is mi
   await succeed("/inspect all demo");
 }, 120_000);
 
-it.each(["/failover lb demo", "/node drain demo lb1 for=1h work", "/cluster drill demo", "/node confirm-dead demo lb1"])(
-  "refuses %s",
-  async (command) => {
-    const { result, asked } = await type(command);
-    expect(asked).toBe("[]");
-    expect(JSON.stringify(result)).toContain("no_floating_address");
-  },
-);
+it.each([
+  "/failover lb demo",
+  "/node drain demo lb1 for=1h work",
+  "/cluster drill demo",
+  "/node confirm-dead demo lb1",
+])("refuses %s", async (command) => {
+  const { result, asked } = await type(command);
+  expect(asked).toBe("[]");
+  expect(JSON.stringify(result)).toContain("no_floating_address");
+});
 
 it("says that a restart of lb1 takes all sites down, and one of lb2 none", async () => {
   for (const command of ["reboot", "replace"])

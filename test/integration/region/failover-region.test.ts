@@ -17,7 +17,6 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
   });
 
   const { result, asked, runId } = await harness.type("/failover region demo");
-  if (process.env["SHOW"]) console.log(JSON.stringify(asked[0], null, 1), result);
   expect(result).toMatchObject({ ok: true, data: { region: "us-sea" } });
   expect(await harness.readRisk(runId)).toBe("dataloss");
   const plan = JSON.stringify(asked[0]);
@@ -43,7 +42,6 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
   await harness.reopen();
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain("No changes");
   const status = (await harness.type("/cluster status demo")).result;
-  if (process.env["SHOW"]) console.log(status);
   expect(status).toMatchObject({ ok: true, text: expect.stringMatching(/Retired: 9 machines .*\$\d+\.\d\d a month/) });
 
   const deletion = await harness.type("/cluster delete-retired demo");
@@ -60,7 +58,6 @@ test("a healthy cluster moves without loss and back, and keeps a pause that peop
   await harness.type("/site pause demo blog 2h inventory");
   harness.resetScript();
   const { result, asked } = await harness.type("/failover region demo us-sea");
-  if (process.env["SHOW"]) console.log(JSON.stringify(asked[0], null, 1), result);
   expect(JSON.stringify(asked[0])).toContain("Nothing is lost");
   expect(result).toMatchObject({
     ok: true,
@@ -172,8 +169,7 @@ test("a restore in the region of admin1 puts nothing into the region that is lef
 test("a drill restores all sites beside the cluster without DNS, jobs or backups, and deletes its machines, also after a failure", async () => {
   const harness = await openRegionHarness();
   const [machines, records] = [await harness.listMachines(), await harness.readRecords()];
-  const { result, runId, asked } = await harness.type("/cluster drill demo region");
-  if (process.env["SHOW"]) console.log(JSON.stringify(asked[0], null, 1), result);
+  const { result, runId } = await harness.type("/cluster drill demo region");
   expect(result).toMatchObject({ ok: true, data: { region: "us-sea", sites: [{ ok: true }, { ok: true }] } });
   expect(await harness.readRisk(runId)).toBe("reversible");
   const changes = harness.script().changes.join("\n");

@@ -1,6 +1,10 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startBench, type Bench } from "../../../packages/lab/test/api/harness.ts";
-import { describeDomainSwitch, planDomainSwitch, switchDomains } from "../../../playbooks/steps/balancer/domain-records.ts";
+import {
+  describeDomainSwitch,
+  planDomainSwitch,
+  switchDomains,
+} from "../../../playbooks/steps/balancer/domain-records.ts";
 import type { Cloud } from "../../../src/core/cluster/cloud.ts";
 import { Blueprint, createCluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
@@ -18,8 +22,21 @@ const zones = {
   ],
   "example.net": [{ type: "A", name: "", target: old }],
 };
-const domains = ["example.org", "www.example.org", "*.example.org", "shop.example.org", "new.example.org", "example.net", "example.com"];
-const blueprint = Blueprint.parse({ name: "demo", operators: ["192.0.2.1/32"], zones: ["example.org"], site: { domains } });
+const domains = [
+  "example.org",
+  "www.example.org",
+  "*.example.org",
+  "shop.example.org",
+  "new.example.org",
+  "example.net",
+  "example.com",
+];
+const blueprint = Blueprint.parse({
+  name: "demo",
+  operators: ["192.0.2.1/32"],
+  zones: ["example.org"],
+  site: { domains },
+});
 const cluster = createCluster(blueprint, [], { address: fresh, prefix: 24 });
 
 let bench: Bench;
@@ -73,11 +90,20 @@ test("a switch changes only the old address, also after one that ended half way"
   await switchOn({ ...cloudOn(bench), removeDomainRecord: fail });
   const { switched, advice } = await switchOn(cloudOn(bench));
   expect(switched).toEqual(["example.org", "*.example.org"]);
-  expect(await readAddresses("example.org")).toEqual([["2001:db8::1", 86_400], [fresh, 3600]]);
+  expect(await readAddresses("example.org")).toEqual([
+    ["2001:db8::1", 86_400],
+    [fresh, 3600],
+  ]);
   expect(await readAddresses("shop.example.org")).toEqual([[proxy, 86_400]]);
   expect(await readAddresses("example.net")).toEqual([[old, 86_400]]);
   const [heading, ...lines] = advice.split("\n");
   expect(heading).toContain(fresh);
-  expect(lines.map((line) => line.split(" ")[0])).toEqual(["example.org", "shop.example.org", "new.example.org", "example.net", "example.com"]);
+  expect(lines.map((line) => line.split(" ")[0])).toEqual([
+    "example.org",
+    "shop.example.org",
+    "new.example.org",
+    "example.net",
+    "example.com",
+  ]);
   expect(await switchOn(cloudOn(bench))).toEqual({ switched: [], advice });
 });
