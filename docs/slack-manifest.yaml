@@ -32,8 +32,8 @@ features:
       usage_hint: disable [cluster] | enable [cluster] [region] [lock] | settle CLUSTER | sheet [cluster] [word] | status [cluster] | test [cluster] | undelete [cluster]
       should_escape: false
     - command: /cluster
-      description: "Nonet: cluster build, cluster capacity, cluster delete-copies, cluster destroy, cluster drill, cluster export, cluster grow, cluster list, cluster plan, cluster rekey, cluster report, cluster restore, cluster safeguards, cluster scale, cluster spread, cluster status, cluster upgrade"
-      usage_hint: build [cluster] | capacity [cluster] [period…] | delete-copies CLUSTER | destroy CLUSTER | drill [cluster] [mode] | export [cluster] | grow [cluster] [count] | list | plan [cluster] | rekey [cluster] | report [cluster] [period…] [timezone] | restore CLUSTER [region] [time…] | safeguards [cluster] | scale [cluster] ROLE COUNT [for DURATION] | spread [cluster] | status [cluster] | upgrade [cluster] [os]
+      description: "Nonet: cluster build, cluster capacity, cluster delete-copies, cluster delete-retired, cluster destroy, cluster drill, cluster export, cluster export-retired, cluster grow, cluster list, cluster plan, cluster rekey, cluster report, cluster restore, cluster safeguards, cluster scale, cluster spread, cluster status, cluster upgrade"
+      usage_hint: build [cluster] | capacity [cluster] [period…] | delete-copies CLUSTER | delete-retired CLUSTER | destroy CLUSTER | drill [cluster] [mode] | export [cluster] | export-retired [cluster] | grow [cluster] [count] | list | plan [cluster] | rekey [cluster] | report [cluster] [period…] [timezone] | restore CLUSTER [region] [time…] | safeguards [cluster] | scale [cluster] ROLE COUNT [for DURATION] | spread [cluster] | status [cluster] | upgrade [cluster] [os]
       should_escape: false
     - command: /console
       description: "Nonet: console leave, console link"
@@ -44,8 +44,8 @@ features:
       usage_hint: kill [cluster] ID [node] | sessions [cluster] [node]
       should_escape: false
     - command: /failover
-      description: "Nonet: failover db, failover lb, failover nfs"
-      usage_hint: db [cluster] [to db1|db2] | lb [cluster] [to lb1|lb2] | nfs [cluster] [to nfs1|nfs2]
+      description: "Nonet: failover db, failover lb, failover nfs, failover region"
+      usage_hint: db [cluster] [to db1|db2] | lb [cluster] [to lb1|lb2] | nfs [cluster] [to nfs1|nfs2] | region CLUSTER [region]
       should_escape: false
     - command: /firewall
       description: "Nonet: firewall block, firewall close, firewall list, firewall open, firewall unblock"

@@ -10,14 +10,12 @@ import { describeLostDomains, describeProxiedDomains, findUnusedNames, inspectDo
 /**
  * Checks the DNS records of a site, and adds those of a new site at Linode where that is enough. Returns what is still
  * missing before visitors reach it.
- * @param former address of machines that no longer exist, whose records are replaced
  */
 export function checkDomains(
   run: Run,
   cluster: Cluster,
   { domains }: Pick<HostedSite, "domains">,
   isNew: boolean,
-  former?: string,
 ): Promise<string> {
   return run.step({ name: "domains", title: "Check DNS records", value: z.string() }, async (context) => {
     const found = await observeValue(context, () => inspectDomains(context, cluster, domains));
@@ -29,8 +27,8 @@ export function checkDomains(
     const proxyAdvice = isNew ? aboutProxy : "";
     if (lost.length === 0) return { sentence: aboutProxy || "All domains point to this cluster.", value: proxyAdvice };
 
-    const unused = isNew ? await findUnusedNames(context, cluster, found.value, former) : [];
-    const added = await addRecords(context, cluster, unused, former);
+    const unused = isNew ? await findUnusedNames(context, cluster, found.value) : [];
+    const added = await addRecords(context, cluster, unused);
     const remaining = lost.filter((domain) => !added.includes(domain));
 
     const value = joinSentences(
@@ -42,23 +40,13 @@ export function checkDomains(
   });
 }
 
-/** Points domains to the cluster, and removes their records for the `former` address. Returns those that succeeded. */
-async function addRecords(
-  context: PlanContext,
-  cluster: Cluster,
-  domains: readonly string[],
-  former?: string,
-): Promise<string[]> {
+/** Points domains to the cluster. Returns those that succeeded. */
+async function addRecords(context: PlanContext, cluster: Cluster, domains: readonly string[]): Promise<string[]> {
   const { cloud } = context.services;
   const record = { type: "A", value: cluster.floating.lb.address } as const;
 
   // The site is already served, so a failure here is only reported.
   const results = await Promise.allSettled(domains.map((domain) => cloud.addDomainRecord(domain, record, context)));
   context.signal.throwIfAborted();
-  const added = domains.filter((_, at) => results[at]?.status === "fulfilled");
-
-  if (former !== undefined) {
-    for (const domain of added) await cloud.removeDomainRecord(domain, { type: "A", value: former }, context);
-  }
-  return added;
+  return domains.filter((_, at) => results[at]?.status === "fulfilled");
 }

@@ -52,22 +52,17 @@ function pointsToProxy({ blueprint }: Cluster, domain: string, addresses: readon
   return addresses.length > 0 && addresses.every((address) => isProxyAddress(proxies, address));
 }
 
-/**
- * Finds the domains that only need a new record at Linode, lose nothing by it, and are in the zones of this cluster.
- * @param former address of machines that no longer exist, whose records may be replaced
- */
+/** Finds the domains that only need a new record at Linode, lose nothing by it, and are in the zones of this cluster. */
 export async function findUnusedNames(
   context: PlanContext,
   { blueprint }: Cluster,
   { lost, isSafe }: Omit<DomainReport, "proxied">,
-  former?: string,
 ): Promise<readonly string[]> {
   const { cloud } = context.services;
   const domains = isSafe ? lost.filter((domain) => isZoneAllowed(blueprint, domain)) : [];
 
   const records = await Promise.all(domains.map((domain) => cloud.domainRecords(domain, context).catch(() => null)));
-  const isFree = ({ type, value }: DomainRecord) =>
-    !["A", "AAAA", "CNAME"].includes(type) || (type === "A" && value === former);
+  const isFree = ({ type }: DomainRecord) => !["A", "AAAA", "CNAME"].includes(type);
   return domains.filter((_, at) => records[at]?.every(isFree) === true);
 }
 

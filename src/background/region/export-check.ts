@@ -30,7 +30,7 @@ export const offerExport = (cluster: string, region: string): Alert => ({
 export const exportCheck = periodicCheck({
   name: "retired",
   keyPrefixes: ["retired"],
-  everyMs: 30_000,
+  everyMs: 5 * 60_000,
   readExternal: (services, { blueprint }) => listExportable(services, blueprint.name),
   evaluate: (_readings, { cluster, external }) => ({
     results: [

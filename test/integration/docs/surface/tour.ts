@@ -114,6 +114,10 @@ const changes = `
 const recovery = `
 /cluster destroy demo
 /cluster restore demo
+/cluster drill demo region
+/failover region demo
+/cluster export-retired demo
+/cluster delete-retired demo
 /backup disable demo`;
 
 const alice = consoleCaller("alice");
