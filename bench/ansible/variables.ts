@@ -18,6 +18,7 @@ import { confirmedDead } from "../../src/cluster/pair/ops/confirmed-dead.ts";
 import { downtime } from "../../src/cluster/admin/ops/downtime.ts";
 import { fencedPeer } from "../../src/cluster/pair/ops/fenced-peer.ts";
 import { drbdLink, fenceConstraint } from "../../src/cluster/storage/ops/drbd-link.ts";
+import { retiredNode } from "../../src/cluster/pair/ops/retired-node.ts";
 import { acceptedLoss } from "../../src/cluster/pair/ops/accepted-loss.ts";
 import { drbdOptions } from "../../src/cluster/storage/ops/drbd-options.ts";
 import { drbdSecret } from "../../src/cluster/storage/ops/drbd-secret.ts";
@@ -228,6 +229,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("containers have no DRBD", drbdOptions, drbdSecret),
   ...leaves("belongs to upgrades", aptUpgrade, packageLists, restart, reboot, standby, downtime),
   ...leaves("moves or measures a cluster that is built", placement, outageProbe, fencedPeer),
+  ...leaves("ends the service of a machine for good", retiredNode),
   ...leaves("brings a node back that was off", acceptedLoss, ban, confirmedDead, drbdLink, fenceConstraint),
   ...leaves("hosts sites", closedFolder, builtRelease, deletedRelease, unpackedRelease, followedRelease),
   ...leaves("hosts sites", siteCopy, copiedFiles, removedSite, siteTask, droppedDatabase),
