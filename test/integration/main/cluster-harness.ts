@@ -201,6 +201,9 @@ export async function openClusterHarness(
     environment,
     stateDir,
     script: () => script,
+    /** The clusters in the store of the bot that runs. */
+    clusters,
+    cancel: (runId: string) => bot.api.cancel(runId, consoleCaller(machineOwner)),
     async ask(text: string) {
       const submitted = await bot.api.submit(text, consoleCaller(machineOwner));
       if (submitted.kind === "run") throw new Error(`${text} started a run`);
@@ -251,6 +254,7 @@ export async function openClusterHarness(
     send,
     /** That of the plan which was approved. */
     readRisk: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).approval?.risk,
+    readPlan: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).approval?.plan,
     readFailure: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).failure,
     /** Waits until a run asks for approval, and leaves it waiting. */
     waitForQuestion: (runId: string) =>
