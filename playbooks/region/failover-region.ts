@@ -35,7 +35,7 @@ export const failoverRegion = playbook({
   async run(run, { cluster: name, region }) {
     const move = await beginMove(run, name, region);
     if (move !== null) await buildSuccessor(run, move);
-    const restoring = await beginRestore(run, { cluster: name });
+    const restoring = await beginRestore(run, { cluster: name, region });
     if (move === null)
       await createMachines(run, await loadAppliedBlueprint(run.services, name), { floatingAddress: "optional" });
     return restoreSites(run, name, restoring);

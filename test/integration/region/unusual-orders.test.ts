@@ -1,7 +1,26 @@
 // @module-tag ci
 // Commands in orders that no runbook names: after an interrupted failover, or a second one.
 import { expect, test } from "vitest";
+import { OpsError } from "../../../src/core/util/errors.ts";
 import { openRegionHarness } from "./region-harness.ts";
+
+type Harness = Awaited<ReturnType<typeof openRegionHarness>>;
+
+/** Runs a command until it fails at a change of a node. */
+async function failAt(harness: Harness, command: string, key: string, output?: string): Promise<string | undefined> {
+  const failure = new OpsError({
+    code: "action_failed",
+    message: "It broke.",
+    ...(output !== undefined && { output }),
+  });
+  harness.script().afterChange = (_, changed) => (changed.includes(key) ? Promise.reject(failure) : Promise.resolve());
+  const { runId, result } = await harness.type(command);
+  expect(result.ok).toBe(false);
+  harness.resetScript();
+  return (await harness.readFailure(runId))?.code;
+}
+
+const restoreKey = "/var/lib/mysql.restored";
 
 test("new machines avoid the labels of another cluster, whose name ends in a number", async () => {
   const harness = await openRegionHarness();
@@ -14,4 +33,14 @@ test("new machines avoid the labels of another cluster, whose name ends in a num
 
   expect((await harness.type("/cluster drill demo region")).result).toMatchObject({ ok: true });
   expect(await listGroups()).toEqual(groups);
+});
+
+test("a failover whose empty machines were destroyed goes on in the region that its plan names", async () => {
+  const harness = await openRegionHarness();
+  await harness.darken();
+  await failAt(harness, "/failover region demo us-sea", restoreKey);
+  await harness.type("/cluster destroy demo");
+
+  const { result } = await harness.type("/failover region demo us-east");
+  expect(result).toMatchObject({ ok: true, data: { region: "us-east" } });
 });
