@@ -22,7 +22,7 @@ import { beginBackups } from "./switch-on-backups.ts";
 import { verifyCluster } from "../../steps/inspection/verify.ts";
 import { describeAnswer, isWell, visitSite } from "../../steps/web/visit-site.ts";
 import { Generation, type RecoveryPoint } from "../../../src/core/cluster/generation.ts";
-import { retireMachines } from "../../region/steps/retire.ts";
+import { listRetiredAddresses, retireMachines } from "../../region/steps/retire.ts";
 import { setFlags } from "../../sites/steps/traffic/set-flags.ts";
 import { switchDomains } from "../../steps/balancer/domain-records.ts";
 import { revokeOldKeys } from "./rotate-backup-keys.ts";
@@ -66,11 +66,8 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
 
   const unvisited = listServedSites(cluster.blueprint).filter(({ key }) => predecessor?.pauses?.[key] !== undefined);
   const visits = await visitSites(run, cluster, [...paused.sites, ...unvisited]);
-  const { advice: domainAdvice } = await switchDomains(
-    run,
-    cluster,
-    restoring.formerAddress === undefined ? [] : [restoring.formerAddress],
-  );
+  const from = [restoring.formerAddress ?? [], restoring.retiredAddresses].flat();
+  const { advice: domainAdvice } = await switchDomains(run, cluster, from);
   const verification = await verifyCluster(run, cluster);
   await endRestore(run, name);
 
@@ -98,6 +95,7 @@ const Restoring = z.object({
   moment: z.union([z.int(), z.literal("latest")]),
   until: z.int().nullable(),
   formerAddress: z.string().optional(),
+  retiredAddresses: z.array(z.string()).default([]),
   /** The retired machines whose backups are restored, in a region failover. */
   predecessor: Generation.optional(),
 });
@@ -122,7 +120,8 @@ export function beginRestore(run: Run, { cluster: name, region, time }: RestoreR
     const inventory = hasMachines ? predecessor?.inventory : await clusters.inventory(name);
     const formerAddress = inventory?.publicAddress?.address ?? access.formerAddress;
     await vault.backups.save(name, { ...access, restoring, formerAddress });
-    const value = { ...restoring, formerAddress, predecessor };
+    const retiredAddresses = await listRetiredAddresses(run.services, name);
+    const value = { ...restoring, formerAddress, retiredAddresses, predecessor };
     if (begun !== undefined) return { sentence: "Continuing the interrupted restore.", value };
 
     if (!hasMachines) {

@@ -21,6 +21,7 @@ import { chooseRegions, describeSharedRegion } from "../../steps/machines/choose
 import { findLastRegionDrill } from "./drill-record.ts";
 import { chooseGenerationNumber, listGenerationMachines, priceMachines, sealBlueprint } from "./generations.ts";
 import { findLossReason } from "./hand-over.ts";
+import { listRetiredAddresses } from "./retire.ts";
 
 /** @throws OpsError `no_backups` */
 export const requireBackups = (services: Services, name: string): Promise<BackupAccess> =>
@@ -82,11 +83,12 @@ export async function planFailover(context: PlanContext, name: ClusterName, regi
 
   const cluster = await loadAppliedCluster(services, name);
   const { blueprint, abandoned } = await findSuccessor(context, cluster, region);
+  const addresses = [cluster.floating.lb.address, ...(await listRetiredAddresses(services, name))];
   const [machines, newest, lossReason, domains, drill, deletes] = await Promise.all([
     planRestoredMachines(context, blueprint),
     describeNewestBackups(services, access, context),
     findLossReason(context, cluster),
-    planDomainSwitch(context, blueprint, [cluster.floating.lb.address]),
+    planDomainSwitch(context, blueprint, addresses),
     findLastRegionDrill(services, name),
     abandoned === undefined
       ? []

@@ -24,6 +24,12 @@ export async function listReachable(
   return nodes.filter((_, at) => answers[at]?.known);
 }
 
+/** The public addresses of retired machines. A failover that did not get as far as DNS has left records there. */
+export async function listRetiredAddresses({ clusters }: Services, name: string): Promise<string[]> {
+  const retired = (await clusters.generations.list(name)).filter(({ state }) => state === "retired");
+  return retired.flatMap(({ inventory }) => inventory.publicAddress?.address ?? []);
+}
+
 /** One snapshot for each machine, because several runs may retire machines at once. */
 const snapshotOf = ({ linodeId }: Node): string => `retired machine ${linodeId}`;
 

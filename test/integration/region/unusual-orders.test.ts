@@ -21,6 +21,8 @@ async function failAt(harness: Harness, command: string, key: string, output?: s
 }
 
 const restoreKey = "/var/lib/mysql.restored";
+/** Changed after the data are loaded, and before DNS is switched. */
+const timerKey = "nonet-backup-files.timer";
 
 test("new machines avoid the labels of another cluster, whose name ends in a number", async () => {
   const harness = await openRegionHarness();
@@ -43,4 +45,13 @@ test("a failover whose empty machines were destroyed goes on in the region that 
 
   const { result } = await harness.type("/failover region demo us-east");
   expect(result).toMatchObject({ ok: true, data: { region: "us-east" } });
+});
+
+test("a second failover switches the records that the first has not reached", async () => {
+  const harness = await openRegionHarness();
+  await harness.darken();
+  await failAt(harness, "/failover region demo us-sea", timerKey);
+
+  expect((await harness.type("/failover region demo us-east")).result).toMatchObject({ ok: true });
+  expect(await harness.readRecords()).toMatchObject([{ value: (await harness.machine("lb1")).addresses.extra[0] }]);
 });
