@@ -28,6 +28,7 @@ function viewServices(services: Services, blueprint: Blueprint): Services {
         await services.clusters.generations.save(Generation.parse({ ...generation, inventory }));
       },
     },
+    vault: { ...services.vault, backups: { ...services.vault.backups, save: () => Promise.resolve() } },
     snapshots: {
       last: () => Promise.resolve(undefined),
       keep: () => Promise.resolve(),

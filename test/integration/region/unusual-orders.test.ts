@@ -55,3 +55,13 @@ test("a second failover switches the records that the first has not reached", as
   expect((await harness.type("/failover region demo us-east")).result).toMatchObject({ ok: true });
   expect(await harness.readRecords()).toMatchObject([{ value: (await harness.machine("lb1")).addresses.extra[0] }]);
 });
+
+test("a drill that finds no restore point does not make an unfinished failover load its data again", async () => {
+  const harness = await openRegionHarness();
+  await failAt(harness, "/failover region demo us-sea", timerKey);
+  const gap = "nearest: 1800000000\nThe backups have a gap.";
+  expect(await failAt(harness, "/cluster drill demo region", restoreKey, gap)).toBe("no_restore_point");
+
+  expect((await harness.type("/failover region demo")).result).toMatchObject({ ok: true });
+  expect(harness.script().changes).not.toContain(`db1 ${restoreKey}`);
+});
