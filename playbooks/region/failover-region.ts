@@ -12,7 +12,7 @@ import { configureEmpty } from "../steps/setup/configure.ts";
 import { createGeneration, deleteGeneration, registerGeneration } from "./steps/generations.ts";
 import { handOver, type HandOver } from "./steps/hand-over.ts";
 import { findGeneration, inGeneration } from "./steps/in-generation.ts";
-import { findSuccessor, isHalfMoved, isLosslessPlan, planFailover } from "./steps/plan-failover.ts";
+import { findSuccessor, isHalfMoved, isLosslessPlan, planFailover, requireBackups } from "./steps/plan-failover.ts";
 
 /**
  * Moves a cluster to another region through its backups. New machines are set up beside the old ones, which stay as they are until
@@ -85,7 +85,7 @@ async function buildSuccessor(run: Run, { old, next, abandoned }: Move): Promise
 
 /** The point of no return. What `/firewall` has opened or blocked holds for the new machines, too. */
 function promote(run: Run, old: Cluster, next: Blueprint, done: HandOver): Promise<void> {
-  const { clusters } = run.services;
+  const { clusters, vault } = run.services;
   const { name } = next;
   return run.step({ name: "promote", title: "Make the new machines the cluster" }, async () => {
     const successor = await findGeneration(run.services, next);
@@ -97,6 +97,9 @@ function promote(run: Run, old: Cluster, next: Blueprint, done: HandOver): Promi
         { state: "retired", blueprint: old.blueprint, inventory, ...done },
       );
     }
+    // The run may end after this step, and machines without data must not add to the backups.
+    const access = await requireBackups(run.services, name);
+    await vault.backups.save(name, { ...access, restoring: { id: run.id, moment: "latest", until: null } });
     return { sentence: `${name} is in ${next.regions.cluster} from now on.`, changed: 1 };
   });
 }

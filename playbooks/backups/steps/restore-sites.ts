@@ -122,7 +122,7 @@ export function beginRestore(run: Run, { cluster: name, region, time }: RestoreR
     await vault.backups.save(name, { ...access, restoring, formerAddress });
     const retiredAddresses = await listRetiredAddresses(run.services, name);
     const value = { ...restoring, formerAddress, retiredAddresses, predecessor };
-    if (begun !== undefined) return { sentence: "Continuing the interrupted restore.", value };
+    if (restoring.id !== run.id) return { sentence: "Continuing the interrupted restore.", value };
 
     if (!hasMachines) {
       const { regions } = await placeRestore(context, blueprint, access, region);

@@ -65,3 +65,18 @@ test("a drill that finds no restore point does not make an unfinished failover l
   expect((await harness.type("/failover region demo")).result).toMatchObject({ ok: true });
   expect(harness.script().changes).not.toContain(`db1 ${restoreKey}`);
 });
+
+test("machines that have become the cluster make no backup before they have its data", async () => {
+  const harness = await openRegionHarness();
+  harness.script().afterChange = (_, changed) => {
+    harness.script().apiDown ||= changed.includes("pause.shop.html");
+    return Promise.resolve();
+  };
+  const failed = await harness.type("/failover region demo us-sea");
+  expect(await harness.readFailure(failed.runId)).toMatchObject({ code: "cloud_unreachable" });
+  expect(await harness.clusters().generations.list("demo")).toMatchObject([{ state: "retired" }]);
+
+  harness.resetScript();
+  expect((await harness.type("/cluster destroy demo")).result).toMatchObject({ ok: true });
+  expect(harness.script().changes).toEqual([]);
+});
