@@ -30,6 +30,7 @@ export const clusterDeleteRetired = playbook({
     const machines = (await Promise.all(generations.map((one) => listGenerationMachines(context, one)))).flat();
     requireUnlocked(machines);
     const regions = [...new Set(machines.map(({ region }) => region))];
+    const unrestored = [...new Set(generations.flatMap((generation) => generation.unrestored ?? []))];
     const retiredAdmins = generations.slice(1).filter(({ state }) => state === "retired");
     return {
       summary: `Deletes ${pluralize(machines.length, "machine")} beside ${name}${regions.length === 0 ? "" : `, in ${joinWithAnd(regions)}`}.`,
@@ -37,6 +38,8 @@ export const clusterDeleteRetired = playbook({
       warnings: listSentences(
         generations.some(hasUnexportedWrites) &&
           `They have the only copy of what was written after their last backup. /cluster export-retired ${name} saves it.`,
+        unrestored.length > 0 &&
+          `They may have the only copy of data of ${joinWithAnd(unrestored)}, which the backups did not bring back. No export has those.`,
         retiredAdmins.length > 0 &&
           generations.some(({ exportedTo }) => exportedTo !== undefined) &&
           "An earlier export may be on an admin1 that is retired by now: fetch it first.",

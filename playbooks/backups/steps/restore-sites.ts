@@ -22,6 +22,7 @@ import { beginBackups } from "./switch-on-backups.ts";
 import { verifyCluster } from "../../steps/inspection/verify.ts";
 import { describeAnswer, isWell, visitSite } from "../../steps/web/visit-site.ts";
 import { Generation, type RecoveryPoint } from "../../../src/core/cluster/generation.ts";
+import { findGeneration } from "../../region/steps/in-generation.ts";
 import { listRetiredAddresses, retireMachines } from "../../region/steps/retire.ts";
 import { setFlags } from "../../sites/steps/traffic/set-flags.ts";
 import { switchDomains } from "../../steps/balancer/domain-records.ts";
@@ -52,6 +53,8 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
     web: firstOf(cluster, "web"),
   };
   const reports = await readRestoreReport(run, cluster, nodes);
+  const unrestored = reports.filter(({ problem }) => problem !== null).map((report) => nameSite(cluster, report));
+  if (predecessor !== undefined && unrestored.length > 0) await saveUnrestored(run, predecessor, unrestored);
   // Paused before the domains point to the new cluster.
   const kept = Object.entries(predecessor?.pauses ?? {});
   if (kept.length > 0)
@@ -72,17 +75,18 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
   await endRestore(run, name);
 
   const result = summarize(cluster, { until, point, reports, paused, visits, domainAdvice, verification });
-  return predecessor === undefined ? result : addRetirement(result, predecessor, await retirement);
+  return predecessor === undefined ? result : addRetirement(result, { ...predecessor, unrestored }, await retirement);
 }
 
 /** Adds what has become of the machines that the cluster has left. @param unretired labels of those that could not be retired yet */
 function addRetirement(result: HelpfulResult, predecessor: Generation, unretired: readonly string[]): HelpfulResult {
   const { name, regions } = predecessor.blueprint;
-  const isLossless = predecessor.isFullyBackedUp === true;
+  const { isFullyBackedUp = false, unrestored = [] } = predecessor;
   const text = joinLines(
     result.text,
-    isLossless
-      ? `Nothing was lost: the old machines accepted no write after the last backup.`
+    unrestored.length > 0 && `What is missing of ${joinWithAnd(unrestored)} may be on the old machines only.`,
+    isFullyBackedUp
+      ? unrestored.length === 0 && `Nothing was lost: the old machines accepted no write after the last backup.`
       : `Later writes are only on the old machines. Nonet offers their export once ${regions.cluster} answers.`,
     unretired.length > 0 && `Nonet retires ${nameSome(unretired)} as soon as they answer.`,
     `The old machines are billed until you run /cluster delete-retired ${name}.`,
@@ -157,6 +161,18 @@ async function saveProgress(run: Run, name: string, until: number, predecessor: 
     if (restoring !== undefined) await vault.backups.save(name, { ...access, restoring: { ...restoring, until } });
     return { sentence: `Restored all data up to ${formatUnixSeconds(until)}.` };
   });
+}
+
+/** Whoever deletes the retired machines must hear of what only they have. */
+function saveUnrestored(run: Run, { blueprint }: Generation, unrestored: string[]): Promise<void> {
+  return run.step(
+    { name: "unrestored", title: "Record what only the old machines have", isCleanup: true },
+    async () => {
+      const generation = await findGeneration(run.services, blueprint);
+      if (generation !== undefined) await run.services.clusters.generations.save({ ...generation, unrestored });
+      return { sentence: `Data of ${joinWithAnd(unrestored)}.` };
+    },
+  );
 }
 
 function endRestore(run: Run, name: string): Promise<void> {

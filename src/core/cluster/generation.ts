@@ -30,6 +30,8 @@ export const Generation = z.object({
   recoveryPoint: RecoveryPoint.optional(),
   /** Id of the restore that has done so. */
   restoredBy: z.string().optional(),
+  /** The names of the sites and databases that this restore did not bring back whole. */
+  unrestored: z.array(z.string()).optional(),
   /** Where the export of what it wrote after that is; missing until one is complete. */
   exportedTo: z.string().optional(),
 });

@@ -24,6 +24,15 @@ const restoreKey = "/var/lib/mysql.restored";
 /** Changed after the data are loaded, and before DNS is switched. */
 const timerKey = "nonet-backup-files.timer";
 
+/** The warnings of the plan that deletes the retired machines, which is left unapproved. */
+async function listDeletionWarnings(harness: Harness): Promise<readonly string[] | undefined> {
+  const runId = await harness.start("/cluster delete-retired demo");
+  await harness.waitForQuestion(runId);
+  const plan = await harness.readPlan(runId);
+  await harness.cancel(runId);
+  return plan?.warnings;
+}
+
 test("new machines avoid the labels of another cluster, whose name ends in a number", async () => {
   const harness = await openRegionHarness();
   const region = "us-ord";
@@ -79,4 +88,13 @@ test("machines that have become the cluster make no backup before they have its 
   harness.resetScript();
   expect((await harness.type("/cluster destroy demo")).result).toMatchObject({ ok: true });
   expect(harness.script().changes).toEqual([]);
+});
+
+test("deleting the machines of a move warns if they have data that the backups lacked", async () => {
+  const harness = await openRegionHarness();
+  harness.script().facts = { "damaged files": { shop: "3 files are damaged in the backups." } };
+  const { result } = await harness.type("/failover region demo us-sea");
+  expect(result.ok).toBe(false);
+
+  expect(await listDeletionWarnings(harness)).toHaveLength(1);
 });
