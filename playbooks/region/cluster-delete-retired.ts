@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { Blueprint, labelPrefix } from "../../src/core/cluster/cluster.ts";
-import { hasUnexportedWrites } from "../../src/core/cluster/generation.ts";
+import { generationOf, hasUnexportedWrites } from "../../src/core/cluster/generation.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { joinWithAnd, pluralize } from "../../src/core/util/format.ts";
@@ -31,7 +31,10 @@ export const clusterDeleteRetired = playbook({
     requireUnlocked(machines);
     const regions = [...new Set(machines.map(({ region }) => region))];
     const unrestored = [...new Set(generations.flatMap((generation) => generation.unrestored ?? []))];
-    const retiredAdmins = generations.slice(1).filter(({ state }) => state === "retired");
+    // The generation that an export came from may be deleted and forgotten by now.
+    const mayHaveExport = generations.some(
+      ({ state, blueprint }) => state === "retired" && generationOf(blueprint) > 1,
+    );
     return {
       summary: `Deletes ${pluralize(machines.length, "machine")} beside ${name}${regions.length === 0 ? "" : `, in ${joinWithAnd(regions)}`}.`,
       impact: `None for visitors. Whoever still has an old address of ${name} no longer gets an answer.`,
@@ -40,9 +43,8 @@ export const clusterDeleteRetired = playbook({
           `They have the only copy of what was written after their last backup. /cluster export-retired ${name} saves it.`,
         unrestored.length > 0 &&
           `They may have the only copy of data of ${joinWithAnd(unrestored)}, which the backups did not bring back. No export has those.`,
-        retiredAdmins.length > 0 &&
-          generations.some(({ exportedTo }) => exportedTo !== undefined) &&
-          "An earlier export may be on an admin1 that is retired by now: fetch it first.",
+        mayHaveExport &&
+          "If an earlier failover had an export, it is on an admin1 that is retired by now: fetch it first.",
       ),
       deletes: await priceMachines(context, machines),
       changes: generations.map(({ blueprint, state }) => ({

@@ -98,3 +98,14 @@ test("deleting the machines of a move warns if they have data that the backups l
 
   expect(await listDeletionWarnings(harness)).toHaveLength(1);
 });
+
+test("deleting an admin1 warns of the export that it may hold, also when the exported machines are gone", async () => {
+  const harness = await openRegionHarness();
+  await harness.type("/failover region demo us-sea");
+  expect(await listDeletionWarnings(harness)).toEqual([]);
+  expect((await harness.type("/cluster export-retired demo")).result).toMatchObject({ ok: true });
+  await harness.type("/cluster delete-retired demo");
+  await harness.type("/failover region demo us-ord");
+
+  expect(await listDeletionWarnings(harness)).toHaveLength(1);
+});
