@@ -25,7 +25,9 @@ export const clusterDeleteRetired = playbook({
     const generations = await services.clusters.generations.list(name);
     if (generations.length === 0) return { summary: `No changes: ${name} has no retired machines.` };
     const hasMachines = Object.keys((await services.clusters.inventory(name))?.nodes ?? {}).length > 0;
-    if (hasMachines && (await awaitsRestore(services, name))) throw unfinishedError(name);
+    const restoring = (await services.vault.backups.read(name))?.restoring;
+    const isUnchecked = restoring !== undefined && generations.some(({ restoredBy }) => restoredBy === restoring.id);
+    if (hasMachines && (isUnchecked || (await awaitsRestore(services, name)))) throw unfinishedError(name);
 
     const machines = (await Promise.all(generations.map((one) => listGenerationMachines(context, one)))).flat();
     requireUnlocked(machines);
@@ -77,6 +79,6 @@ export const clusterDeleteRetired = playbook({
 const unfinishedError = (name: string): OpsError =>
   new OpsError({
     code: "restore_unfinished",
-    message: `The sites of ${name} are not restored on its new machines yet, so the old ones may still be needed.`,
+    message: `The sites of ${name} are not restored and checked on its new machines yet, so the old ones may still be needed.`,
     hint: `/failover region ${name} finishes that.`,
   });

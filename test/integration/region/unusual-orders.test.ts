@@ -109,3 +109,11 @@ test("deleting an admin1 warns of the export that it may hold, also when the exp
 
   expect(await listDeletionWarnings(harness)).toHaveLength(1);
 });
+
+test("the old machines are not deleted before the restored sites are checked and have their records", async () => {
+  const harness = await openRegionHarness();
+  await failAt(harness, "/failover region demo us-sea", timerKey);
+
+  const { runId } = await harness.type("/cluster delete-retired demo");
+  expect(await harness.readFailure(runId)).toMatchObject({ code: "restore_unfinished" });
+});
