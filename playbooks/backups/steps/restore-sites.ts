@@ -146,9 +146,11 @@ export function beginRestore(run: Run, { cluster: name, region, time }: RestoreR
 }
 
 /** The newest retired generation, if this restore is the one that follows it. */
-async function findPredecessor({ clusters }: Services, name: string, { id }: RestoringCluster) {
+async function findPredecessor({ clusters }: Services, name: string, { id, moment }: RestoringCluster) {
   const last = (await clusters.generations.list(name)).findLast(({ state }) => state === "retired");
-  return last?.recoveryPoint === undefined || last.restoredBy === id ? last : undefined;
+  if (last === undefined || (last.recoveryPoint !== undefined && last.restoredBy !== id)) return undefined;
+  // Its last backup is not the one that is restored.
+  return moment === "latest" ? last : { ...last, isFullyBackedUp: false };
 }
 
 /** From here on, nothing loads data into this cluster again. */

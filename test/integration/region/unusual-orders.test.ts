@@ -117,3 +117,12 @@ test("the old machines are not deleted before the restored sites are checked and
   const { runId } = await harness.type("/cluster delete-retired demo");
   expect(await harness.readFailure(runId)).toMatchObject({ code: "restore_unfinished" });
 });
+
+test("a move that ends with the restore of an earlier time no longer counts as one without loss", async () => {
+  const harness = await openRegionHarness();
+  await failAt(harness, "/failover region demo us-sea", restoreKey);
+  await harness.type("/cluster destroy demo");
+  expect((await harness.type('/cluster restore demo time="yesterday 18:00"')).result).toMatchObject({ ok: true });
+
+  expect(await listDeletionWarnings(harness)).toHaveLength(1);
+});
