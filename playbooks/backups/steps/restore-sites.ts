@@ -74,7 +74,17 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
   const verification = await verifyCluster(run, cluster);
   await endRestore(run, name);
 
-  const result = summarize(cluster, { until, point, reports, paused, visits, domainAdvice, verification });
+  // After a last backup, nothing was written between that of the files and that of the databases.
+  const isExact = predecessor?.isFullyBackedUp === true;
+  const result = summarize(cluster, {
+    until,
+    point: isExact && point ? { ...point, files: point.databases } : point,
+    reports,
+    paused,
+    visits,
+    domainAdvice,
+    verification,
+  });
   return predecessor === undefined ? result : addRetirement(result, { ...predecessor, unrestored }, await retirement);
 }
 
@@ -243,6 +253,9 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
       ]),
     },
     ...(text !== "" && { text }),
+    ...(domainAdvice !== "" && {
+      manualStep: `change the DNS records below, or their visitors will not reach ${name}`,
+    }),
     next,
     data: {
       until,

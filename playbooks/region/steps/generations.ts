@@ -11,18 +11,15 @@ import { createMachines } from "../../steps/machines/create.ts";
 import { listGroupLabels, listOwnMachines, readGeneration } from "../../steps/machines/labels.ts";
 import { inGeneration } from "./in-generation.ts";
 
-/**
- * A number that no generation has, be it in the store or only at Linode. Its labels are free too: those of the second generation of
- * `prod` are also those of a cluster named `prod-2`.
- */
+/** A number that no generation has, be it in the store or only at Linode, and whose labels nothing else on the account uses. */
 export async function chooseGenerationNumber(context: PlanContext, blueprint: Blueprint): Promise<number> {
   const { cloud, clusters } = context.services;
   const stored = await clusters.generations.list(blueprint.name);
   const all = await cloud.listNodes(null, context);
   const machines = all.filter(({ tags }) => tags.includes(clusterTag(blueprint.name)));
   const groups = await cloud.listPlacementGroups(`${blueprint.name}-`, context);
-  const taken = [...[...all, ...groups].map(({ label }) => label), ...(await clusters.list())];
-  const isTaken = (prefix: string) => taken.some((label) => `${label}-`.startsWith(`${prefix}-`));
+  const taken = [...all, ...groups].map(({ label }) => label);
+  const isTaken = (prefix: string) => taken.some((label) => label.startsWith(`${prefix}-`));
 
   const known = [blueprint, ...stored.map((generation) => generation.blueprint)].map(generationOf);
   let generation = Math.max(...known, ...machines.map(readGeneration)) + 1;

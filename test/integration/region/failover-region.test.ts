@@ -30,7 +30,7 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
   expect(countByRegion(machines.slice(9))).toEqual({ "us-sea": 8, "us-east": 1 });
   const [address] = (await harness.machine("lb1")).addresses.extra;
   expect(await harness.readRecords()).toEqual([{ type: "A", value: address, ttlSeconds: 3600 }]);
-  expect(result.text).toContain("blog.example.net");
+  expect(result).toMatchObject({ text: expect.stringContaining("blog.example.net"), manualStep: expect.any(String) });
   for (const key of Object.values(harness.backups.buckets)) {
     const storage = await harness.cloud.openObjectStorage(harness.backups.endpoint, key);
     const writing = storage.save(key.bucket, "late", "a write of an old machine", harness.context);

@@ -33,7 +33,7 @@ async function listDeletionWarnings(harness: Harness): Promise<readonly string[]
   return plan?.warnings;
 }
 
-test("new machines avoid the labels of another cluster, whose name ends in a number", async () => {
+test("new machines avoid labels that something else on the account has", async () => {
   const harness = await openRegionHarness();
   const region = "us-ord";
   const policy = { placement_group_type: "anti_affinity:local", placement_group_policy: "strict" };
