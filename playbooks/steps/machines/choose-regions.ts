@@ -3,7 +3,7 @@ import { z } from "zod";
 import { withRegions, type Blueprint } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
-import { listSentences } from "../join-text.ts";
+import { joinSentences, listSentences } from "../join-text.ts";
 import { readPrices } from "./availability.ts";
 import { listOpenRegions, listOrders, readAccountRegions } from "./region-admission.ts";
 
@@ -58,6 +58,10 @@ export async function chooseRegions(
     const placed = place(region);
     if (placed !== undefined && (wanted !== undefined || (await isInStock(context, placed)))) return placed;
   }
+  const closed = (await context.services.cloud.listClosedRegions(context)) ?? [];
+  const near = closed.filter(
+    (id) => id !== regions.cluster && Object.values(regions).map(countryOf).includes(countryOf(id)),
+  );
   throw new OpsError({
     code: "bad_region",
     message:
@@ -65,7 +69,10 @@ export async function chooseRegions(
         ? `No other region near ${regions.cluster} takes the machines of ${name} now.`
         : `No region is left for admin1 of ${name}, which must be neither in ${wanted} nor in ${regions.cluster}.`,
     state: "Nothing was changed.",
-    hint: "Name another region, also in another country: status.linode.com shows which of them work.",
+    hint: joinSentences(
+      near.length > 0 && `Ask Linode's support to open what is closed to this account: ${near.join(", ")}.`,
+      "Name another region, also in another country: status.linode.com shows which of them work.",
+    ),
   });
 }
 
