@@ -4,7 +4,7 @@ import { playSeed } from "../harness/accounts/play-seed.ts";
 import { inMemory } from "../harness/test-run/memory-folder.ts";
 
 /**
- * `npm run trial -- accounts [--seeds 200] [--seed N]`: builds, scales, replaces, backs up and destroys a cluster on simulated
+ * `npm run trial -- accounts [--seeds 200] [--seed N]`: builds, scales, replaces, backs up, moves and destroys a cluster on simulated
  * nodes, while each seed varies the lab's API in another way. `--seed` alone plays that one; with `--seeds` it is the first.
  */
 const { values } = parseArgs({ options: { seeds: { type: "string" }, seed: { type: "string" } } });

@@ -11,13 +11,15 @@ import type { Variation } from "../../../packages/lab/src/api/variation/variatio
 export class Account {
   readonly #environment: DemoEnvironment;
   readonly #folder: string;
+  readonly #drawn: Partial<Faults>;
   #restrictions: Partial<Faults>;
 
   constructor(environment: DemoEnvironment, variation: Variation) {
     if (environment.folder === null) throw new Error("the account is not a simulated one");
     this.#environment = environment;
     this.#folder = environment.folder;
-    this.#restrictions = drawRestrictions(variation, defaultRegions);
+    this.#drawn = drawRestrictions(variation, defaultRegions);
+    this.#restrictions = this.#drawn;
   }
 
   readState(): LabState {
@@ -59,6 +61,12 @@ export class Account {
     this.#restrictions = others;
     this.#restrict(others);
     return name;
+  }
+
+  /** Puts the restrictions that support has lifted back into force. */
+  restoreRestrictions(): void {
+    this.#restrictions = this.#drawn;
+    this.#restrict(this.#drawn);
   }
 
   #findRestriction(refusal: string): keyof Faults | null {

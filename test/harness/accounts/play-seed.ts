@@ -7,6 +7,7 @@ import type { Inventory } from "../../../src/core/cluster/cluster.ts";
 import { withTimeout } from "../../../src/core/util/with-timeout.ts";
 import type { NodeAccess } from "../../../src/bot/bot.ts";
 import type { State } from "../../../src/store/state.ts";
+import { storeSnapshots } from "../backups/backed-up-cluster.ts";
 import { openQuickEnvironment } from "../bot/quick-environment.ts";
 import { openBotIn, type SimulatedBot } from "../bot/simulated-bot.ts";
 import { Account } from "./account.ts";
@@ -16,8 +17,14 @@ const commandMs = 170_000;
 const toHangError = () =>
   new Error("It has not ended. It may wait for a second approval, because its plan has changed.");
 
+const drill = "/cluster drill demo region";
+const failover = "/failover region demo";
+const deleteRetired = "/cluster delete-retired demo";
+
 interface AccountBot extends SimulatedBot {
-  readonly readInventory: () => Promise<Inventory | undefined>;
+  /** That of the cluster, and those of its stored generations. */
+  readonly listInventories: () => Promise<Inventory[]>;
+  readonly storeBackups: () => Promise<void>;
 }
 
 interface AccountStage {
@@ -61,13 +68,21 @@ export async function playSeed(seed: number): Promise<string[]> {
 async function openAccountBot(environment: DemoEnvironment): Promise<AccountBot> {
   const { token, apiUrl: baseUrl, folder } = environment;
   assert.ok(folder !== null);
-  let clusters: State["clusters"] | undefined;
+  const opened = Promise.withResolvers<State>();
   const access: NodeAccess = (state, current, onRoundTrip) => {
-    ({ clusters } = state);
+    opened.resolve(state);
     return environment.access(state, current, onRoundTrip, linodeCloud({ token, baseUrl, pollMs: 40, jobMs: 120_000 }));
   };
   const bot = await openBotIn({ ...environment, access }, join(folder, "bot"));
-  return { ...bot, readInventory: async () => clusters?.inventory("demo") };
+  const { clusters, vault } = await opened.promise;
+  return {
+    ...bot,
+    async listInventories() {
+      const others = (await clusters.generations.list("demo")).map(({ inventory }) => inventory);
+      return [await clusters.inventory("demo"), ...others].filter((inventory) => inventory !== undefined);
+    },
+    storeBackups: async () => void (await storeSnapshots(environment, await vault.backups.read("demo"))),
+  };
 }
 
 async function playLife(stage: AccountStage): Promise<void> {
@@ -87,10 +102,31 @@ async function playLife(stage: AccountStage): Promise<void> {
     await runCommand(stage, command);
     await checkMachines(stage);
   }
+  await leaveRegion(stage);
   const verdict = await runCommand(stage, "/cluster destroy demo");
   assert.deepEqual(account.listProperty(), before);
   assert.match(verdict, /backups are kept and still cost money/);
   assert.doesNotMatch(verdict, /no more costs/);
+}
+
+/** Rehearses a region failover, makes one, and deletes the retired machines. */
+async function leaveRegion(stage: AccountStage): Promise<void> {
+  const { variation, account, bot } = stage;
+  await bot.storeBackups();
+  const before = account.listProperty();
+  await runCommand(stage, drill);
+  assert.deepEqual(account.listProperty(), before);
+  await checkMachines(stage);
+
+  // The drill has had the tickets answered, so the failover would meet no restriction.
+  if (variation.draw("is restricted again", 2) === 0) account.restoreRestrictions();
+  await runCommand(stage, failover);
+  assert.equal((await bot.listInventories()).length, 2);
+  await checkMachines(stage);
+
+  await runCommand(stage, deleteRetired);
+  assert.equal((await bot.listInventories()).length, 1);
+  await checkMachines(stage);
 }
 
 /** A command may fail only for a restriction that it names, and must succeed once that is lifted. Returns its verdict. */
@@ -103,18 +139,19 @@ async function runCommand(stage: AccountStage, command: string): Promise<string>
   const lifted = account.answerTicket(verdict);
   assert.ok(lifted !== null, verdict);
   story.push(`a ticket for ${lifted}`);
-  if (lifted === "closedRegions" || command.startsWith("/cluster scale")) {
+  if (lifted === "closedRegions" || command.startsWith("/cluster scale") || command === drill) {
     assert.deepEqual(account.listProperty(), before);
   } else if (stage.variation.drawNext("gives up", 2) === 0) {
-    await runCommand(stage, "/cluster destroy demo");
+    await runCommand(stage, command === failover ? deleteRetired : "/cluster destroy demo");
+    if (command === failover) assert.deepEqual(account.listProperty(), before);
   }
   await checkMachines(stage);
   return runCommand(stage, command);
 }
 
-/** The inventory has each machine with the address that it got first, and only the floating address was bought beside those. */
+/** The inventories have each machine with the address that it got first, and only floating addresses were bought beside those. */
 async function checkMachines({ account, bot }: AccountStage): Promise<void> {
-  const { nodes = {}, publicAddress = null } = (await bot.readInventory()) ?? {};
+  const inventories = await bot.listInventories();
   const { linodes, addresses } = account.readState();
   const actual = linodes
     .filter(({ tags }) => tags.includes("ha:demo"))
@@ -122,9 +159,11 @@ async function checkMachines({ account, bot }: AccountStage): Promise<void> {
       const assigned = addresses.filter(({ linodeId }) => linodeId === id).map(({ address }) => address);
       return [label, id, status, ...assigned].join(" ");
     });
-  const expected = Object.entries(nodes).map(([name, { label, linodeId, ipv4 }]) => {
-    const floating = name === "lb1" && publicAddress !== null ? [publicAddress.address] : [];
-    return [label, linodeId, "running", ipv4.address, ...floating].join(" ");
-  });
+  const expected = inventories.flatMap(({ nodes, publicAddress }) =>
+    Object.entries(nodes).map(([name, { label, linodeId, ipv4 }]) => {
+      const hasFloating = name === "lb1" && publicAddress !== null && publicAddress.isOwn !== true;
+      return [label, linodeId, "running", ipv4.address, ...(hasFloating ? [publicAddress.address] : [])].join(" ");
+    }),
+  );
   assert.deepEqual(actual.toSorted(), expected.toSorted());
 }

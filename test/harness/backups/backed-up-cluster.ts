@@ -4,13 +4,18 @@ import type { DemoEnvironment } from "../../../packages/demo/src/environment.ts"
 import { openState } from "../../../src/store/state.ts";
 
 /** Puts something into the buckets of the cluster `demo`, as its simulated nodes do not. No bot may run. */
-export async function storeBackups(
-  { token, apiUrl: baseUrl }: DemoEnvironment,
-  stateDir: string,
-): Promise<BackupAccess> {
+export async function storeBackups(environment: DemoEnvironment, stateDir: string): Promise<BackupAccess> {
   const state = await openState({ stateDir, databaseUrl: null }, process.env);
   const access = await state.vault.backups.read("demo");
   await state.close();
+  return storeSnapshots(environment, access);
+}
+
+/** The same with the access of a bot that runs. */
+export async function storeSnapshots(
+  { token, apiUrl: baseUrl }: DemoEnvironment,
+  access: BackupAccess | null,
+): Promise<BackupAccess> {
   if (access === null) throw new Error("demo has no backups");
   const context = { signal: AbortSignal.timeout(20_000), report: () => undefined };
   for (const kind of ["databases", "files"] as const) {
