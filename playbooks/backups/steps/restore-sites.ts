@@ -21,7 +21,7 @@ import { stepsOfNode, withStepSuffix } from "../../steps/steps-of-node.ts";
 import { beginBackups } from "./switch-on-backups.ts";
 import { verifyCluster } from "../../steps/inspection/verify.ts";
 import { describeAnswer, isWell, visitSite } from "../../steps/web/visit-site.ts";
-import { Generation, type RecoveryPoint } from "../../../src/core/cluster/generation.ts";
+import { Generation, isFullyBackedUp, type RecoveryPoint } from "../../../src/core/cluster/generation.ts";
 import { findGeneration } from "../../region/steps/in-generation.ts";
 import { listRetiredAddresses, retireMachines } from "../../region/steps/retire.ts";
 import { setFlags } from "../../sites/steps/traffic/set-flags.ts";
@@ -75,7 +75,8 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
   await endRestore(run, name);
 
   // After a last backup, nothing was written between that of the files and that of the databases.
-  const isExact = predecessor?.isFullyBackedUp === true;
+  const retired = predecessor && { ...predecessor, recoveryPoint: point, unrestored };
+  const isExact = retired !== undefined && isFullyBackedUp(retired);
   const result = summarize(cluster, {
     until,
     point: isExact && point ? { ...point, files: point.databases } : point,
@@ -85,17 +86,17 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
     domainAdvice,
     verification,
   });
-  return predecessor === undefined ? result : addRetirement(result, { ...predecessor, unrestored }, await retirement);
+  return retired === undefined ? result : addRetirement(result, retired, await retirement);
 }
 
 /** Adds what has become of the machines that the cluster has left. @param unretired labels of those that could not be retired yet */
 function addRetirement(result: HelpfulResult, predecessor: Generation, unretired: readonly string[]): HelpfulResult {
   const { name, regions } = predecessor.blueprint;
-  const { isFullyBackedUp = false, unrestored = [] } = predecessor;
+  const { unrestored = [] } = predecessor;
   const text = joinLines(
     result.text,
     unrestored.length > 0 && `What is missing of ${joinWithAnd(unrestored)} may be on the old machines only.`,
-    isFullyBackedUp
+    isFullyBackedUp(predecessor)
       ? unrestored.length === 0 && `Nothing was lost: the old machines accepted no write after the last backup.`
       : `Later writes are only on the old machines. Nonet offers their export once ${regions.cluster} answers.`,
     unretired.length > 0 && `Nonet retires ${nameSome(unretired)} as soon as they answer.`,
@@ -156,11 +157,9 @@ export function beginRestore(run: Run, { cluster: name, region, time }: RestoreR
 }
 
 /** The newest retired generation, if this restore is the one that follows it. */
-async function findPredecessor({ clusters }: Services, name: string, { id, moment }: RestoringCluster) {
+async function findPredecessor({ clusters }: Services, name: string, { id }: RestoringCluster) {
   const last = (await clusters.generations.list(name)).findLast(({ state }) => state === "retired");
-  if (last === undefined || (last.recoveryPoint !== undefined && last.restoredBy !== id)) return undefined;
-  // Its last backup is not the one that is restored.
-  return moment === "latest" ? last : { ...last, isFullyBackedUp: false };
+  return last?.recoveryPoint === undefined || last.restoredBy === id ? last : undefined;
 }
 
 /** From here on, nothing loads data into this cluster again. */

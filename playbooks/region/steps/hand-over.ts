@@ -1,4 +1,5 @@
 /** Brings the backups of a cluster up to its very last write before it leaves its region, as far as its nodes answer. */
+import type { Generation } from "../../../src/core/cluster/generation.ts";
 import { z } from "zod";
 import { firewallStage } from "../../../src/cluster/machine/desired/base.ts";
 import { convergeNode, observeValue, queryRole } from "../../../src/cluster/observation/query-node.ts";
@@ -11,6 +12,7 @@ import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { activeFlags, findPauses } from "../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { closingStages } from "../../../src/roles/retirement.ts";
+import { formatUnixSeconds } from "../../backups/steps/format-time.ts";
 import { backupNodes } from "../../backups/steps/switch-on-backups.ts";
 import { pauseItem, untilResumed } from "../../backups/steps/pause-failed-sites.ts";
 import { findBackupRange } from "../../steps/backups/backup-range.ts";
@@ -31,12 +33,7 @@ export async function findLossReason(context: PlanContext, cluster: Cluster): Pr
   return null;
 }
 
-export interface HandOver {
-  /** Whether the backups have all that the cluster has acknowledged. */
-  readonly isFullyBackedUp: boolean;
-  /** The ends of the pauses that people had set, in seconds since 1970, by the key of their site. */
-  readonly pauses: Readonly<Record<string, number>>;
-}
+export type HandOver = Pick<Generation, "closedAt" | "pauses">;
 
 const Look = z.object({ reachable: z.array(z.string()), pauses: z.record(z.string(), z.int()), until: z.int() });
 
@@ -70,7 +67,7 @@ export async function handOver(
   const { reachable, pauses, until } = await lookAtOldNodes(run, cluster);
   const findReachable = (nodes: readonly Node[]) => nodes.filter((node) => reachable.includes(node.name));
   const holders = findReachable(backupNodes(cluster));
-  if (holders.length === 0 && !isLossless) return leave({ isFullyBackedUp: false, pauses });
+  if (holders.length === 0 && !isLossless) return leave({ pauses });
 
   const sites = listServedSites(cluster.blueprint).filter(({ key }) => pauses[key] === undefined);
   const setPauses = (context: PlanContext, end: number) =>
@@ -96,7 +93,7 @@ export async function handOver(
         hint: `See /backup status ${name}, then run the same command again.`,
       });
     }
-    await leave({ isFullyBackedUp: missing === "", pauses });
+    await leave({ pauses, ...(missing === "" && { closedAt: await readLastBackup(run, cluster) }) });
   } catch (error) {
     if (!(error instanceof OpsError)) throw error;
     const reopening = { name: "reopen", title: "Serve the sites again", isCleanup: true, value: z.string() };
@@ -113,6 +110,15 @@ export async function handOver(
     });
     throw new OpsError({ ...toFailure(error), state });
   }
+}
+
+/** Returns the second up to which the databases are backed up, by their own clock. */
+function readLastBackup(run: Run, cluster: Cluster): Promise<number> {
+  return run.step({ name: "last backup", title: "Record the last backup", value: z.int() }, async (context) => {
+    const { until } = await findBackupRange(context, cluster, "databases");
+    const value = Math.floor((until ?? run.services.clock.now()) / 1000);
+    return { sentence: `It reaches ${formatUnixSeconds(value)}.`, value };
+  });
 }
 
 function lookAtOldNodes(run: Run, cluster: Cluster): Promise<z.infer<typeof Look>> {

@@ -71,7 +71,7 @@ export async function chooseRegions(
     state: "Nothing was changed.",
     hint: joinSentences(
       near.length > 0 && `Ask Linode's support to open what is closed to this account: ${near.join(", ")}.`,
-      "Name another region, also in another country: status.linode.com shows which of them work.",
+      "A failover or a restore can be given a region, also in another country; status.linode.com shows which work.",
     ),
   });
 }

@@ -22,8 +22,8 @@ export const Generation = z.object({
   state: z.enum(["next", "drill", "retired"]),
   blueprint: Blueprint,
   inventory: Inventory,
-  /** Whether it was closed for writes before its last backup, so that it has nothing that its successor lacks. */
-  isFullyBackedUp: z.boolean().optional(),
+  /** The second up to which its databases were backed up after it had stopped taking writes; missing without such a last backup. */
+  closedAt: z.int().optional(),
   /** The ends of the pauses that people had set, in seconds since 1970, by the key of their site. Its successor keeps them. */
   pauses: z.record(z.string(), z.int()).optional(),
   /** What its successor has restored; missing until then. */
@@ -46,6 +46,10 @@ export function joinRetired({ blueprint, inventory }: Generation): Cluster | und
   return cluster && { ...cluster, nodes: cluster.nodes.map((node) => ({ ...node, isRetired: true })) };
 }
 
+/** Whether the backups have all that a generation has acknowledged, and its successor has restored no earlier ones. */
+export const isFullyBackedUp = ({ closedAt, recoveryPoint }: Generation): boolean =>
+  closedAt !== undefined && (recoveryPoint?.databases ?? closedAt) >= closedAt;
+
 /** Whether a generation may have the only copy of some writes. */
-export const hasUnexportedWrites = ({ state, isFullyBackedUp, exportedTo }: Generation): boolean =>
-  state === "retired" && isFullyBackedUp !== true && exportedTo === undefined;
+export const hasUnexportedWrites = (generation: Generation): boolean =>
+  generation.state === "retired" && !isFullyBackedUp(generation) && generation.exportedTo === undefined;

@@ -1,4 +1,5 @@
 // @module-tag ci
+import { isFullyBackedUp } from "../../../src/core/cluster/generation.ts";
 import { expect, test } from "vitest";
 import { failoverRegion } from "../../../playbooks/region/failover-region.ts";
 import { openRegionStage } from "./region-stage.ts";
@@ -78,5 +79,5 @@ test("a move that is cancelled leaves the old cluster serving until the promotio
   await stage.checkMoved();
   expect(stage.countLoads([...runIds, runId])).toEqual({ databases: 0, files: 0 });
   expect((await stage.type("/cluster status demo")).result.data).toMatchObject(serving);
-  expect(await stage.clusters().generations.list("demo")).toMatchObject([{ isFullyBackedUp: true }]);
+  expect((await stage.clusters().generations.list("demo")).map(isFullyBackedUp)).toEqual([true]);
 });

@@ -1,4 +1,5 @@
 // @module-tag ci
+import { isFullyBackedUp } from "../../../src/core/cluster/generation.ts";
 import { expect, test } from "vitest";
 import { clusterDrill } from "../../../playbooks/cluster/cluster-drill.ts";
 import { clusterDeleteRetired } from "../../../playbooks/region/cluster-delete-retired.ts";
@@ -31,7 +32,8 @@ test.each([
   await stage.checkMoved();
   expect(stage.countLoads([ending.runId])).toEqual({ databases: 1, files: 1 });
   const [retired] = await stage.clusters().generations.list("demo");
-  expect(retired).toMatchObject({ isFullyBackedUp: region === "healthy", restoredBy: ending.runId });
+  expect(retired).toMatchObject({ restoredBy: ending.runId });
+  expect(retired && isFullyBackedUp(retired)).toBe(region === "healthy");
   if (region === "dark") return;
 
   const deletion = await runThroughDeaths(stage, clusterDeleteRetired, "/cluster delete-retired demo", () => true);
