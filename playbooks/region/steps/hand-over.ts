@@ -35,6 +35,9 @@ export async function findLossReason(context: PlanContext, cluster: Cluster): Pr
 
 export type HandOver = Pick<Generation, "closedAt" | "pauses">;
 
+/** For nodes that were silent when the plan was made. If they have returned, monitoring has connected to them again. */
+const returnedAnswerMs = 1000;
+
 const Look = z.object({ reachable: z.array(z.string()), pauses: z.record(z.string(), z.int()), until: z.int() });
 
 /** Converges nodes, none of which can fail the step. Returns why some are not as wanted; empty if all are. */
@@ -64,7 +67,7 @@ export async function handOver(
   leave: (done: HandOver) => Promise<void>,
 ): Promise<void> {
   const { name } = cluster.blueprint;
-  const { reachable, pauses, until } = await lookAtOldNodes(run, cluster);
+  const { reachable, pauses, until } = await lookAtOldNodes(run, cluster, isLossless ? undefined : returnedAnswerMs);
   const findReachable = (nodes: readonly Node[]) => nodes.filter((node) => reachable.includes(node.name));
   const holders = findReachable(backupNodes(cluster));
   if (holders.length === 0 && !isLossless) return leave({ pauses });
@@ -121,9 +124,14 @@ function readLastBackup(run: Run, cluster: Cluster): Promise<number> {
   });
 }
 
-function lookAtOldNodes(run: Run, cluster: Cluster): Promise<z.infer<typeof Look>> {
+function lookAtOldNodes(run: Run, cluster: Cluster, deadlineMs?: number): Promise<z.infer<typeof Look>> {
   return run.step({ name: "old nodes", title: "Look for the old nodes", value: Look }, async (context) => {
-    const nodes = await listReachable(context, cluster, [...nodesWith(cluster, "lb"), ...backupNodes(cluster)]);
+    const nodes = await listReachable(
+      context,
+      cluster,
+      [...nodesWith(cluster, "lb"), ...backupNodes(cluster)],
+      deadlineMs,
+    );
     const replies = await queryRole(context, { ...cluster, nodes }, "lb", { flags: activeFlags });
     const found = findPauses(
       cluster.blueprint,

@@ -17,9 +17,9 @@ export async function listReachable(
   context: Pick<PlanContext, "services" | "signal">,
   cluster: Cluster,
   nodes: readonly Node[],
+  deadlineMs = answerMs,
 ): Promise<Node[]> {
-  const ping = (node: Node) =>
-    connectNode(context, cluster, node).ping({ signal: context.signal, deadlineMs: answerMs });
+  const ping = (node: Node) => connectNode(context, cluster, node).ping({ signal: context.signal, deadlineMs });
   const answers = await Promise.all(nodes.map((node) => observeValue(context, () => ping(node))));
   return nodes.filter((_, at) => answers[at]?.known);
 }
