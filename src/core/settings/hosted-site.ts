@@ -189,6 +189,13 @@ export const HostedSite = z.strictObject({
         "Whether load balancers [keep its pages](daily-life.md#page-cache) for five seconds. Default: only for WordPress.",
       examples: [true],
     }),
+  server: z
+    .enum(["nginx", "apache"])
+    .optional()
+    .meta({
+      description: "With `apache`, Apache runs between nginx and PHP, and follows `.htaccess` files. Default: `nginx`.",
+      examples: ["apache"],
+    }),
   proxies: TrustedProxies,
   phpWorkers: z
     .int()
