@@ -63,7 +63,14 @@ export const siteRun = playbook({
       return { ok: false, verdict, next: [again] };
     }
 
-    const task = { site: site.name, seconds: 1800, isWatched: true, folder: servedCode(site), words };
+    const task = {
+      site: site.name,
+      seconds: 1800,
+      isWatched: true,
+      hasSiteSettings: true,
+      folder: servedCode(site),
+      words,
+    };
     const { ok, output } = await runInSite(run, cluster, web, { name: "run", title: `Run ${command}` }, task);
 
     const undo = copy === null ? [] : [{ command: formatImportCommand(cluster, site, copy), label: "Undo it" }];

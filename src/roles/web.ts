@@ -18,7 +18,7 @@ import {
   mountFiles,
   mountStage,
   pagesFolder,
-  sessionFolder,
+  phpFolders,
   sessionPath,
 } from "../cluster/storage/desired/content.ts";
 import { releaseStages, siteFolders, siteStages } from "../features/hosting/sites/desired/hosted-sites.ts";
@@ -26,6 +26,7 @@ import { webUser, webCertificateFile } from "../cluster/nginx/desired/nginx.ts";
 import { phpSettings, phpStages } from "../cluster/web/desired/php.ts";
 import { sftpStages } from "../features/hosting/sites/desired/sftp.ts";
 import { webQuotaStages } from "../features/hosting/sites/desired/site-quotas.ts";
+import { tmpAgingStage } from "../features/hosting/sites/desired/tmp-aging.ts";
 import { siteJobStages } from "../features/hosting/sites/desired/site-jobs.ts";
 import { obsoletePoolsStage, storageVisibilityStage, phpFpmStages } from "../features/hosting/sites/desired/php-fpm.ts";
 import { statusContent, statusPageFiles } from "../cluster/web/desired/status-page.ts";
@@ -92,6 +93,7 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
     ...webQuotaStages(cluster.blueprint),
     ...siteMailStages(cluster, node, secrets),
     ...logAgingStages,
+    tmpAgingStage,
     luaModuleStage,
     { name: "database driver", items: [desiredItem(apt, { packages: [databaseDriver], keepsOthers: true })] },
     {
@@ -148,7 +150,7 @@ export function servedContentStages(cluster: Cluster, node: Node): Stage[] {
   const { blueprint } = cluster;
   // Sites can be added while web1 is out of service, so the first web server in service then creates their folders.
   const standsIn = node.index !== 1 && listInService(cluster, "web")[0]?.name === node.name;
-  const shared = [sessionFolder, pagesFolder(blueprint), ...siteFolders(blueprint), ...statusContent(cluster)];
+  const shared = [...phpFolders, pagesFolder(blueprint), ...siteFolders(blueprint), ...statusContent(cluster)];
   return [
     mountStage,
     ...(node.index === 1 ? [{ name: "status row and file", items: shared }] : []),

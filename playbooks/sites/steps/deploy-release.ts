@@ -212,7 +212,13 @@ async function migrate(deploy: Deploy, copy: string | null): Promise<HelpfulResu
   const unpacked = desiredItem(unpackedRelease, { site: site.name, release });
   await convergeStep(run, cluster, web, { name: "unpack release", title: "Unpack the release" }, unpacked);
 
-  const task = { site: site.name, seconds: 3600, isWatched: true, folder: `${siteDisk(site)}/releases/${release}` };
+  const task = {
+    site: site.name,
+    seconds: 3600,
+    isWatched: true,
+    hasSiteSettings: true,
+    folder: `${siteDisk(site)}/releases/${release}`,
+  };
   for (const [at, words] of commands.entries()) {
     const text = words.join(" ");
     const step = { name: `migrate ${at + 1}`, title: `Run ${text}` };

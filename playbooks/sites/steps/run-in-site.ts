@@ -18,6 +18,8 @@ interface Task {
   readonly seconds: number;
   /** For work that grows with the data: it may outlast its limit while it makes progress, until the run is cancelled. */
   readonly isWatched?: boolean;
+  /** For the site's own commands: PHP runs with the settings of the site. */
+  readonly hasSiteSettings?: boolean;
   readonly folder: string;
   /** Program and its arguments. */
   readonly words: readonly string[];
@@ -36,13 +38,22 @@ export async function runInSite(
   cluster: Cluster,
   web: Node,
   { name, title }: StepLabel,
-  { site, seconds, isWatched = false, folder, words, repeatable = false }: Task,
+  { site, seconds, isWatched = false, hasSiteSettings = false, folder, words, repeatable = false }: Task,
 ): Promise<SiteTaskResult> {
   const id = `${run.id}-${name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}`.slice(0, 80);
   const step = { name, title, node: web.name, value: SiteTaskResult };
   return run
     .step(step, async (context) => {
-      const task = desiredItem(siteTask, { site, id, seconds, isWatched, folder, run: [...words], repeatable });
+      const task = desiredItem(siteTask, {
+        site,
+        id,
+        seconds,
+        isWatched,
+        hasSiteSettings,
+        folder,
+        run: [...words],
+        repeatable,
+      });
       const deadlineMs = ((isWatched ? longestTaskSeconds : seconds) + 60) * 1000;
       // An endless loop looks like progress, and would hold up all other runs.
       const cancellation = deferAbort(context.signal, seconds * 1000);

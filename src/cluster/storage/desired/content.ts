@@ -12,6 +12,8 @@ import { serviceFile, unitPath } from "../../machine/desired/units.ts";
 export const contentPath = "/srv/www";
 /** The folder of PHP's session files, on the shared storage but outside any document root. */
 export const sessionPath = `${contentPath}/.sessions`;
+/** What `sys_get_temp_dir()` names for the single site, on all web servers. */
+export const singleSiteTmp = `${contentPath}/.tmp`;
 
 export const mountUnit = "srv-www.mount";
 /** The systemd service that retries mounting the shared storage at boot until it succeeds. */
@@ -79,8 +81,10 @@ export const mountStage: Stage = {
   items: [unitItem(mountUnit, { enabled: false }), unitItem(contentUnit), desiredItem(mountOptions, { options })],
 };
 
-/** The folder of PHP's sessions, on the storage. */
-export const sessionFolder = directoryItem(sessionPath, { mode: "0700", owner: "www-data", group: "www-data" });
+/** The folders of the single site's sessions and temporary files, on the storage. */
+export const phpFolders = [sessionPath, singleSiteTmp].map((path) =>
+  directoryItem(path, { mode: "0700", owner: "www-data", group: "www-data" }),
+);
 
 /** Creates the document root of the single site (`site` in the blueprint) on the shared storage. */
 export const pagesFolder = ({ site }: Pick<Blueprint, "site">): DesiredItem =>

@@ -23,6 +23,9 @@ LEFT_OUT = (
     "sites/*/files/export/*",
     "sites/*/sessions/*",
     ".sessions/*",
+    "sites/*/tmp/*",
+    "sites/*/preview-tmp/*",
+    ".tmp/*",
     # What an import, a deploy or a restore has half finished.
     "sites/*/files/.part-*",
     "sites/*/files/import/.staged",

@@ -99,7 +99,7 @@ test("the archive has changed files and all of a renamed folder, and shows what 
   symlinkSync("../index.php", join(site, "uploads/link"));
   rmSync(join(site, "uploads/gone.jpg"));
   renameSync(join(site, "themes/draft"), join(site, "themes/live"));
-  write("../../../../.sessions/one");
+  for (const folder of ["../../.sessions", "../../.tmp", "tmp", "preview-tmp"]) write(`../../${folder}/one`);
 
   const fact = laterFiles(since);
   expect(fact.parse(run(fact.script).toString())).toMatchObject({ count: 3 });

@@ -6,11 +6,22 @@ import { Secret } from "../../../../core/util/secret.ts";
 import { sitePassword, siteSecret, type ClusterSecrets } from "../../../../core/cluster/secrets.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { closedFolder, directoryItem } from "../../../../cluster/machine/ops/paths.ts";
-import { siteCopies, siteDisk, siteFiles, locateSiteProgram, sitesStorage, siteStorage } from "../ops/site-folders.ts";
+import {
+  previewTmp,
+  siteCopies,
+  siteDisk,
+  siteFiles,
+  locateSiteProgram,
+  sitesIniFolder,
+  sitesStorage,
+  siteStorage,
+  siteTmp,
+} from "../ops/site-folders.ts";
 import { followedRelease } from "../ops/site-release.ts";
 import { continuedSite, versionLink } from "../ops/site-version.ts";
 import { groupMember, user } from "../../../../cluster/machine/ops/user.ts";
 import { contentPath } from "../../../../cluster/storage/desired/content.ts";
+import { listIniItems } from "./php-settings.ts";
 import { siteProgramItems } from "./site-programs.ts";
 import { webUser } from "../../../../cluster/nginx/desired/nginx.ts";
 import { timerItems } from "../../../../cluster/machine/desired/units.ts";
@@ -69,6 +80,8 @@ export function siteStages(cluster: Cluster, secrets: ClusterSecrets): Stage[] {
         ...sites.map((site) =>
           fileItem(`/etc/nonet/sites/${site.name}`, renderEnvironment(cluster, secrets, site), { mode: "0600" }),
         ),
+        directoryItem(sitesIniFolder),
+        ...sites.flatMap(listIniItems),
         ...releaseTimer.files,
       ],
     },
@@ -106,7 +119,7 @@ function foldersOnStorage(site: HostedSite): DesiredItem[] {
   const storage = siteStorage(site);
   const files = siteFiles(site);
   const link = versionLink(site);
-  const privateFolders = [`${files}/import`, `${files}/export`, `${storage}/sessions`];
+  const privateFolders = [`${files}/import`, `${files}/export`, `${storage}/sessions`, siteTmp(site), previewTmp(site)];
   const rootFolders = [`${storage}/releases`, `${storage}/cron`, siteCopies(site)];
 
   return [

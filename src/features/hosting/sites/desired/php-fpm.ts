@@ -8,15 +8,15 @@ import { mailPrograms } from "../../mail/ops/mail.ts";
 import { folderInView } from "../ops/folder-in-view.ts";
 import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import { removedPages } from "../../traffic/ops/removed-pages.ts";
-import { pagesTmpFolder, siteDisk, siteStorage, locateSiteProgram, slowRequestLog } from "../ops/site-folders.ts";
+import { pagesTmpFolder, siteDisk, siteIniFolder, siteStorage, slowRequestLog } from "../ops/site-folders.ts";
 import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
 import { groupMember } from "../../../../cluster/machine/ops/user.ts";
 import { loadedUnitItem } from "../../../../cluster/machine/ops/unit-files.ts";
-import { contentPath } from "../../../../cluster/storage/desired/content.ts";
+import { contentPath, singleSiteTmp } from "../../../../cluster/storage/desired/content.ts";
 import { systems } from "../../../../cluster/machine/desired/debian.ts";
 import { webUser } from "../../../../cluster/nginx/desired/nginx.ts";
 import { phpFiles, poolLimits } from "../../../../cluster/web/desired/php.ts";
-import { toPhpValue } from "./php-value.ts";
+import { listPageSettings, listPreviewSettings, renderPoolSettings, shareTmp } from "./php-settings.ts";
 import { sandboxItems, sandboxFolder } from "./site-sandbox.ts";
 import { unitPath } from "../../../../cluster/machine/desired/units.ts";
 
@@ -60,12 +60,6 @@ export const singleSiteSocket = siteSocket({ name: singleSitePoolName });
 /** Variables of the site's environment file that PHP can read. */
 const passedVariables = ["DB_HOST", "DB_DATABASE", "DB_USERNAME", "DB_PASSWORD", "SITE_SECRET"];
 
-/** PHP-FPM has separate directives for booleans and for other values. */
-function renderPhpSetting(name: string, value: string | number | boolean): string {
-  if (typeof value !== "boolean") return `php_admin_value[${name}] = "${value}"\n`;
-  return `php_admin_flag[${name}] = ${value ? "on" : "off"}\n`;
-}
-
 /** No unit watches this file, because it changes with other sites. A pool reads it whenever it starts next. */
 const locateIdleWorkers = ({ name }: Pick<HostedSite, "name">): string => `${configFolder}/site-${name}-idle.conf`;
 
@@ -87,7 +81,6 @@ function listIdleFiles(blueprint: Blueprint): DesiredItem[] {
 
 /** @param ownSettings lines that differ between the live pool and the preview pool */
 function createHostedPool(site: HostedSite, ownSettings: string): PhpPool {
-  const phpSettings = Object.entries(site.php).map(([name, value]) => renderPhpSetting(name, toPhpValue(name, value)));
   const environment = passedVariables.map((name) => `env[${name}] = $${name}\n`);
   return {
     name: site.name,
@@ -95,11 +88,9 @@ function createHostedPool(site: HostedSite, ownSettings: string): PhpPool {
     storage: siteStorage(site),
     serviceLines: `BindPaths=${siteDisk(site)}\nEnvironmentFile=/etc/nonet/sites/${site.name}\n`,
     settings: `${ownSettings}pm.max_requests = 5000
-php_value[session.save_path] = ${siteStorage(site)}/sessions
-; Debian's own timer does not know that folder.
-php_value[session.gc_probability] = 1
-php_value[session.gc_divisor] = 1000
-${phpSettings.join("")}${environment.join("")}`,
+; For a page that starts PHP on the command line.
+env[PHP_INI_SCAN_DIR] = ":${siteIniFolder(site)}"
+${environment.join("")}`,
   };
 }
 
@@ -111,7 +102,7 @@ const createSingleSitePool = (workersFile: string): PhpPool => ({
   serviceLines: `InaccessiblePaths=-${contentPath}/sites\n`,
   settings: `pm.max_children = 5
 include = ${locateIdleWorkers({ name: singleSitePoolName })}
-include = ${workersFile}
+${renderPoolSettings(shareTmp(singleSiteTmp))}include = ${workersFile}
 `,
 });
 
@@ -120,7 +111,7 @@ function listLivePools({ sites }: Pick<Blueprint, "sites">, node: Node): PhpPool
   const hostedPools = sites.map((site) => {
     const workers = `pm.max_children = ${countWorkersOn(site, node)}\ninclude = ${locateIdleWorkers(site)}\n`;
     const slowLog = `request_slowlog_timeout = 2s\nslowlog = ${slowRequestLog(site)}\n`;
-    return createHostedPool(site, workers + slowLog);
+    return createHostedPool(site, workers + slowLog + renderPoolSettings(listPageSettings(site)));
   });
   return [createSingleSitePool(phpFiles(node).workers), ...hostedPools];
 }
@@ -133,14 +124,11 @@ const createLiveService = (pool: PhpPool): PhpService => ({
   serviceLines: "",
 });
 
-const previewSettings = `pm = ondemand
-pm.max_children = 10
-php_value[auto_prepend_file] = ${locateSiteProgram("mark_preview.php")}
-`;
+const previewWorkers = "pm = ondemand\npm.max_children = 10\n";
 
 /** A preview can reach only the database: mail, payment and other services would mistake it for the live site. */
 const createPreviewService = (site: HostedSite, databaseAddress: string): PhpService => ({
-  pool: createHostedPool(site, previewSettings),
+  pool: createHostedPool(site, previewWorkers + renderPoolSettings(listPreviewSettings(site))),
   name: `site-${site.name}-preview`,
   socket: siteSocket(site, previewSockets),
   unitLines: `PartOf=site-${site.name}-pages.service\n`,
@@ -168,7 +156,7 @@ WantedBy=sockets.target
 `;
 
 /**
- * `/tmp` is on the disk, under the site's quota, and empty at each start. That of `PrivateTmp` is part of the machine's,
+ * `/tmp` holds uploads and request bodies. It is on the disk, under the site's quota, and empty at each start. That of `PrivateTmp` is part of the machine's,
  * which Debian 13 keeps in memory: one site could fill it, and no other would get an upload.
  */
 const renderServiceUnit = ({ pool, name, socket, unitLines, serviceLines }: PhpService, php: string): string => `[Unit]

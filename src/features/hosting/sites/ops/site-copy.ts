@@ -10,7 +10,7 @@ import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
 import { exactDump } from "./exact-dump.ts";
 import { isFurtherDump } from "./further-dumps.ts";
 import { toQueryCommand } from "./site-query.ts";
-import { siteCopies, siteDisk, siteFiles, locateSiteProgram, siteStorage } from "./site-folders.ts";
+import { siteCopies, siteDisk, siteFiles, siteIniFolder, locateSiteProgram, siteStorage } from "./site-folders.ts";
 
 /**
  * Details of an export for another host: the document root, and notes on what the site needs besides files and
@@ -117,7 +117,7 @@ export const removedSite = lineOperation({
   parse: (want, line) => ({ ...want, removed: line === "yes" }),
   apply: ({ site: name }) => [
     runScript(sh`set -eu
-rm -f ${[`/etc/nonet/sites/${name}`, `/etc/nonet/sftp/site-${name}`]}
+rm -rf ${[siteIniFolder({ name }), `/etc/nonet/sites/${name}`, `/etc/nonet/sftp/site-${name}`]}
 pkill -KILL -u ${`site-${name}`} || true
 rm -rf ${siteDisk({ name })}
 # All web servers see the storage, and one of them gets the folder.

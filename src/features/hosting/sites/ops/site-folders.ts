@@ -25,6 +25,15 @@ export const siteDisk = ({ name }: NamedSite): string => `${sitesDisk}/${name}`;
 /** Folder below `/var/lib` in which each PHP service has its `/tmp`. */
 export const pagesTmpFolder = "nonet-tmp";
 
+/** What `sys_get_temp_dir()` names for the pages and commands of a site, on all web servers. */
+export const siteTmp = (site: NamedSite): string => `${siteStorage(site)}/tmp`;
+/** The same for its previews and test copies. */
+export const previewTmp = (site: NamedSite): string => `${siteStorage(site)}/preview-tmp`;
+
+/** Folder with a subfolder for each site, whose `.ini` file has the site's settings for PHP on the command line. */
+export const sitesIniFolder = "/etc/nonet/php";
+export const siteIniFolder = ({ name }: NamedSite): string => `${sitesIniFolder}/${name}`;
+
 /** Slow log of PHP, with the line of code that each slow request was at. */
 export const slowRequestLog = (site: NamedSite): string => `${siteDisk(site)}/home/.slow-requests.log`;
 

@@ -19,6 +19,8 @@ const SiteTask = z.strictObject({
   seconds: z.int().positive(),
   /** Whether the timeout counts only time without progress. Nodes of earlier versions count all time. */
   isWatched: z.boolean().optional(),
+  /** Whether PHP runs with the settings of the site, as its own commands do. */
+  hasSiteSettings: z.boolean().optional(),
   folder: Path,
   /** Program and its arguments. */
   run: z.array(z.string()).min(1),
@@ -38,7 +40,7 @@ export const siteTask = lineOperation({
   read: ({ id }) => sh`[ -e ${`${resultsFolder}/${id}`} ] && echo done || echo`,
   parse: (want, line) => (line === "done" ? want : undefined),
   diff: (have, { run }) => (have === undefined ? [{ field: "run", have: null, want: run.join(" ") }] : []),
-  apply: ({ site, id, seconds, isWatched = false, folder, run, input, repeatable }) => [
+  apply: ({ site, id, seconds, isWatched = false, hasSiteSettings = false, folder, run, input, repeatable }) => [
     runScript(sh`set -eu
 mkdir -p -m 0700 ${resultsFolder}
 find ${resultsFolder} -mindepth 1 -mtime +7 -delete
@@ -51,7 +53,7 @@ if [ -e "$result.log" ] && ! ${String(repeatable)}; then
   exit 0
 fi
 status=0
-export WATCH_PROGRESS=${String(isWatched)} SITE_UNIT=task-${id}.$$
+export WATCH_PROGRESS=${String(isWatched)} SITE_SETTINGS=${String(hasSiteSettings)} SITE_UNIT=task-${id}.$$
 ${locateSiteProgram("in_site.sh")} ${site} ${seconds} ${folder} ${run} <${input ?? "/dev/null"} >"$result.log" 2>&1 || status=$?
 echo "$status" >"$result"`),
   ],

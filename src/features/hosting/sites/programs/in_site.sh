@@ -3,6 +3,7 @@
 #   in_site SITE SECONDS FOLDER COMMAND...
 # It can write into the folders of that site only, and where its code is built.
 # With WATCH_PROGRESS=true, the seconds are those that it may go without progress. An endless loop looks like progress, and ends after a day.
+# With SITE_SETTINGS=true, PHP has the settings of the site. Nonet's own programs run without, because settings could break them.
 set -eu
 site=$1 seconds=$2 folder=$3
 shift 3
@@ -25,11 +26,14 @@ case ${version##*-} in '' | 0) database= ;; *) database=site_${site}_${version##
 # lies where no page sees it.
 folders="/srv/www/sites/$site /srv/sites/$site"
 case $folder in /var/lib/nonet/builds/*) folders="$folders /var/lib/nonet/builds/$site" ;; esac
+# The colon keeps the folder from which PHP loads its extensions.
+settings=
+[ "${SITE_SETTINGS:-}" != true ] || settings=--setenv=PHP_INI_SCAN_DIR=:/etc/nonet/php/$site
 # A command has ended when all that it began has ended, too. Visitors go before it.
 # The shell says what is missing; systemd would only name a status, or none where the storage is not mounted.
 # shellcheck disable=SC2016
 exec systemd-run --quiet --pipe --wait --collect --unit="site-$site-${SITE_UNIT:-run-$$}" --slice="sites-$site.slice" \
-  --uid="site-$site" --gid="site-$site" --setenv=HOME="$home" \
+  --uid="site-$site" --gid="site-$site" --setenv=HOME="$home" ${settings:+"$settings"} \
   --property=EnvironmentFile="/etc/nonet/sites/$site" --property=BindPaths="$folders" \
   --property=RuntimeMaxSec="$seconds" --property=ExitType=cgroup \
   --property=CPUWeight=10 \

@@ -8,4 +8,4 @@ shift 3
 exec 8>"/run/lock/worker-$site-$number"
 flock -n 8 || exit 0
 [ -d "$folder" ] || exit 0
-SITE_UNIT=worker-$number /usr/lib/nonet/in_site "$site" infinity "$folder" "$@" 2>&1 8>&- | logger -t "worker-$site"
+SITE_SETTINGS=true SITE_UNIT=worker-$number /usr/lib/nonet/in_site "$site" infinity "$folder" "$@" 2>&1 8>&- | logger -t "worker-$site"

@@ -104,8 +104,17 @@ renew() {
   install -m 0600 "/etc/nonet/sites/$1" "$known"
 }
 
+# Workers read the PHP settings of their site when they start. Cron starts them again within a minute.
+follow_settings() {
+  settings=/etc/nonet/php/$1/site.ini
+  if [ ! -e "$settings" ] || cmp -s "$settings" "$code/$1/known.ini"; then return 0; fi
+  systemctl stop --no-block "site-$1-worker-*.service" 2>/dev/null || true
+  install -m 0600 "$settings" "$code/$1/known.ini"
+}
+
 follow() {
   renew "$1"
+  follow_settings "$1"
   release=$(cat "$storage/$1/release" 2>/dev/null) || return 0
   case $release in
     '' | *[!0-9-]*)

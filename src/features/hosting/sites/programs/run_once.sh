@@ -21,6 +21,8 @@ if ! flock -n 9; then
   exit 0
 fi
 began=$(stat -c %Y "$own")
+# The site's own jobs are job1, job2 and so on. The others are Nonet's.
+case $job in job*) export SITE_SETTINGS=true ;; esac
 # What it leaves in the background keeps no other turn from coming: Laravel has one job, which begins all others each minute.
 end="ended $minute $$"
 # shellcheck disable=SC2016

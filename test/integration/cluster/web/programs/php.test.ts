@@ -67,11 +67,11 @@ test.runIf(present("php-fpm8.2"))("each hosted site has PHP of its own, with its
     const said = validate("env", [...variables, "sh", "-c", `php-fpm8.2 -tt -y ${conf} 2>&1`]);
     expect(said).toContain(`listen = /run/sites/${name}.sock`);
     expect(limitsIn(said)).toEqual(limits);
-    expect(said).toContain("php_admin_value[memory_limit] = 300M");
-    expect(said).toContain("php_admin_value[display_errors] = 0");
+    expect(said).toContain("php_value[memory_limit] = 300M");
+    expect(said).toContain("php_value[display_errors] = 0");
     // PHP-FPM reads no names of levels, and takes 60MB for 60 bytes.
-    expect(said).toContain("php_admin_value[error_reporting] = 32759");
-    expect(said).toContain("php_admin_value[post_max_size] = 60M");
+    expect(said).toContain("php_value[error_reporting] = 32759");
+    expect(said).toContain("php_value[post_max_size] = 60M");
     expect(said).toContain("env[DB_PASSWORD] = $DB_PASSWORD");
   }
   expect([...passwords]).toEqual([expect.stringMatching(/=\S{43}$/), expect.stringMatching(/=\S{43}$/)]);

@@ -20,6 +20,7 @@ places= link=
 while [ "$1" != -- ]; do
   case $1 in
     --property=BindPaths=*) places=\${1#*=*=} ;;
+    --setenv=PHP_*) export "\${1#*=}" ;;
     --property=EnvironmentFile=*) set -a && . "\${1#*=*=}" && set +a ;;
   esac
   shift
@@ -90,17 +91,21 @@ export function setUpReleases(): void {
     ["/srv/www/sites", storage],
     ["/srv/sites", code],
     ["/etc/cron.d", root],
+    ["/run/lock", root],
     ["/var/lib/nonet", join(root, "nonet")],
     ["/usr/lib/nonet", root],
     ["user=site-$site", "user=$(id -un)"],
     ["chown -R nonet-fetch:", 'chown -R "$(id -un)":'],
     ["/etc/nonet/sites", join(root, "variables")],
+    ["/etc/nonet/php", join(root, "etc/nonet/php")],
     ['"site-$1"', '"$(id -un)"'],
     ["GIT_ALLOW_PROTOCOL=https:ssh", "GIT_ALLOW_PROTOCOL=file"],
   ];
   const programs = {
     build_release: "features/hosting/sites/programs/build_release.sh",
     release: "features/hosting/sites/programs/release.sh",
+    run_once: "features/hosting/sites/programs/run_once.sh",
+    keep_worker: "features/hosting/sites/programs/keep_worker.sh",
     in_site: "features/hosting/sites/programs/in_site.sh",
   };
   for (const [name, file] of Object.entries(programs)) {
