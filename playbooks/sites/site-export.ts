@@ -4,7 +4,7 @@ import { listSftpUsers } from "../../src/core/settings/sftp-user.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
-import { completeSite } from "../../src/core/settings/site-app.ts";
+import { completeSite, isWordPressCron } from "../../src/core/settings/site-app.ts";
 import type { SiteExport } from "../../src/features/hosting/sites/ops/site-copy.ts";
 import { joinLines } from "../steps/join-text.ts";
 import { describeFurtherDumps } from "./steps/further-databases.ts";
@@ -17,7 +17,7 @@ import { sftpCommand } from "./steps/sftp-command.ts";
 export function describeExport(site: HostedSite): SiteExport {
   const { documentRoot, cron, workers, php } = completeSite(site);
   // At other hosts, page views trigger the cron jobs of WordPress.
-  const jobs = cron.filter(({ run }) => run.join(" ") !== "php wp-cron.php");
+  const jobs = cron.filter(({ run }) => !isWordPressCron(run));
   return {
     pages: documentRoot,
     besides: [

@@ -8,6 +8,10 @@ type Defaults = {
 const baseDefaults: Defaults = { documentRoot: "public", build: [], shared: [], migrate: [], cron: [] };
 const composerInstall = ["composer", "install", "--no-dev", "--no-interaction", "--optimize-autoloader"];
 const everyMinute = "* * * * *";
+const wordPressCron = ["php", "wp-cron.php"];
+
+/** Whether a cron job is the one that WordPress has by default. */
+export const isWordPressCron = (run: readonly string[]): boolean => run.join(" ") === wordPressCron.join(" ");
 
 /** Shell command that runs Drush if it can: Drush is a separate package, and only works once Drupal is installed. */
 const runDrushIfInstalled = (command: string): string =>
@@ -27,7 +31,7 @@ const defaults: Readonly<Record<HostedSite["app"], Defaults>> = {
     // A settings file in the repository takes precedence.
     build: [["sh", "-c", "[ -e wp-config.php ] || cp /usr/lib/nonet/wp-config.php ."]],
     shared: ["wp-content/uploads"],
-    cron: [{ schedule: everyMinute, run: ["php", "wp-cron.php"] }],
+    cron: [{ schedule: everyMinute, run: wordPressCron }],
   },
   laravel: {
     ...baseDefaults,

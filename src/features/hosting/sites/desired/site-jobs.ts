@@ -1,7 +1,7 @@
 import type { Cluster } from "../../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { quote } from "../../../../core/cluster/shell.ts";
-import { completeSite, type CompleteSite } from "../../../../core/settings/site-app.ts";
+import { completeSite, isWordPressCron, type CompleteSite } from "../../../../core/settings/site-app.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { absentItem } from "../../../../cluster/machine/ops/paths.ts";
 import { ownFiles, servedCode, locateSiteProgram } from "../ops/site-folders.ts";
@@ -33,7 +33,11 @@ function listJobLines(site: CompleteSite): string[] {
   const formatJob = (id: string, schedule: string, run: readonly string[]) =>
     formatCronLine(schedule, [locateSiteProgram("run_once.sh"), site.name, id, servedCode(site), ...run]);
 
-  const jobs = site.cron.map(({ schedule, run }, index) => formatJob(`job${index + 1}`, schedule, run));
+  // wp-cron.php alone would reach no site of a network.
+  const networkCron = ["php", locateSiteProgram("run_wordpress_cron.php")];
+  const jobs = site.cron.map(({ schedule, run }, index) =>
+    formatJob(`job${index + 1}`, schedule, isWordPressCron(run) ? networkCron : run),
+  );
   if (site.source !== undefined) return jobs;
 
   // Folders that .htaccess protected at another host stay protected. Uploads and plugins can add more at any time.
