@@ -141,6 +141,7 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "mail records": () => [],
   "database answer": () => true,
   "skipped jobs": () => [],
+  "asset problem": () => "",
   "repository ref": ({ cluster }, _node, ref) => cluster.blueprint.sites.some(({ source }) => source?.ref === ref),
   "site releases": (simulated, _node, query) => releasesOf(simulated, String(query)),
   "served releases": (simulated) =>

@@ -109,8 +109,8 @@ const rolesWith = (php: string): readonly string[] => [
   "xz-utils",
 ];
 
-/** Useful on a node now and then: on the lab's mirror, never in the image. */
-const extras = ["nmap", "tcpdump", "tree"] as const;
+/** Useful on a node now and then, or needed by some sites only: on the lab's mirror, never in the image. */
+const extras = ["nmap", "nodejs", "npm", "tcpdump", "tree"] as const;
 
 /** What goes into the image, and what is only kept on the mirror. */
 export interface Recipe {

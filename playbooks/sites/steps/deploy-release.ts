@@ -9,8 +9,9 @@ import type { HelpfulResult, Run } from "../../../src/core/run/playbook.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
 import { minuteMs } from "../../../src/core/util/time-units.ts";
 import { completeLaravelSettings } from "./laravel-settings.ts";
-import { completeSite } from "../../../src/core/settings/site-app.ts";
+import { buildsAssets, completeSite } from "../../../src/core/settings/site-app.ts";
 import { siteReleases, type SiteReleases } from "../../../src/features/hosting/sites/ops/facts/site-releases.ts";
+import { assetProblem } from "../../../src/features/hosting/sites/ops/facts/asset-problem.ts";
 import { siteDisk } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { builtRelease, deletedRelease, unpackedRelease } from "../../../src/features/hosting/sites/ops/site-release.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
@@ -52,13 +53,14 @@ export async function deployRelease(
   const { web, current, release } = await chooseRelease(run, cluster, site);
   const deploy = { run, cluster, site, release, builder: findNode(cluster, web) };
   const commit = await buildRelease(deploy, source.git, ref ?? source.ref);
+  const assets = buildsAssets(site) ? await readAssetProblem(deploy) : "";
 
   // A failed or untested release is deleted, so that no rollback can choose it.
   let shouldDelete = true;
   try {
     const { copy, note, failed, restoreCommands } = await copyAndMigrate(deploy, commit);
     const addNote = (result: HelpfulResult): HelpfulResult =>
-      note ? { ...result, text: joinLines(result.text, note) } : result;
+      note || assets ? { ...result, text: joinLines(result.text, note, assets) } : result;
     const offerRestore = (result: HelpfulResult): HelpfulResult =>
       addNote(restoreCommands.length === 0 ? result : { ...result, next: restoreCommands });
     if (failed !== undefined) return offerRestore(failed);
@@ -191,6 +193,15 @@ function readCommit({ run, cluster, site, release, builder }: Deploy): Promise<s
     const releases = await readFact(context, cluster, builder, siteReleases(site.name));
     const value = findCommit(releases, release) ?? release;
     return { sentence: `${value}.`, value };
+  });
+}
+
+/** Returns why the release has no built assets; empty if it lacks none. */
+function readAssetProblem({ run, cluster, site, release, builder }: Deploy): Promise<string> {
+  const step = { name: "assets", title: "Check the assets", node: builder.name, value: z.string() };
+  return run.step(step, async (context) => {
+    const value = await readFact(context, cluster, builder, assetProblem(site.name, release));
+    return { sentence: value.split("\n")[0] || "None are left to build.", value };
   });
 }
 

@@ -7,6 +7,9 @@ type Defaults = {
 
 const baseDefaults: Defaults = { documentRoot: "public", build: [], shared: [], migrate: [], cron: [] };
 const composerInstall = ["composer", "install", "--no-dev", "--no-interaction", "--optimize-autoloader"];
+const assetBuilder = "/usr/lib/nonet/build_assets";
+/** A web server that an earlier version has set up lacks the program until its next build. */
+const buildAssets = ["sh", "-c", `[ ! -x ${assetBuilder} ] || ${assetBuilder}`];
 const everyMinute = "* * * * *";
 const wordPressCron = ["php", "wp-cron.php"];
 
@@ -35,7 +38,7 @@ const defaults: Readonly<Record<HostedSite["app"], Defaults>> = {
   },
   laravel: {
     ...baseDefaults,
-    build: [composerInstall, ["php", "artisan", "storage:link"]],
+    build: [composerInstall, ["php", "artisan", "storage:link"], buildAssets],
     shared: ["storage"],
     migrate: [["php", "artisan", "migrate", "--force"]],
     cron: [{ schedule: everyMinute, run: ["php", "artisan", "schedule:run"] }],
@@ -66,6 +69,13 @@ export function completeSite(site: HostedSite): CompleteSite {
   const explicit = Object.entries(site).filter(([, value]) => value !== undefined);
   return { ...chooseDefaults(site), ...(Object.fromEntries(explicit) as HostedSite) } as CompleteSite;
 }
+
+/** Whether the build of a site has the step that builds assets with Node. */
+export const buildsAssets = (site: HostedSite): boolean =>
+  site.source !== undefined &&
+  completeSite(site)
+    .build.flat()
+    .some((word) => word.includes(assetBuilder));
 
 function chooseDefaults({ app, source }: HostedSite): Defaults {
   // People who upload their files put the pages directly into the site's folder.

@@ -4,6 +4,8 @@ import { siteDatabase, siteUser, type HostedSite } from "../../../../core/settin
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import { Secret } from "../../../../core/util/secret.ts";
 import { sitePassword, siteSecret, type ClusterSecrets } from "../../../../core/cluster/secrets.ts";
+import { buildsAssets } from "../../../../core/settings/site-app.ts";
+import { apt } from "../../../../cluster/machine/ops/apt.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { closedFolder, directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import {
@@ -56,7 +58,10 @@ export function siteStages(cluster: Cluster, secrets: ClusterSecrets): Stage[] {
   const { sites } = cluster.blueprint;
   if (sites.length === 0) return [];
 
+  // npm brings hundreds of packages along.
+  const node = desiredItem(apt, { packages: ["nodejs", "npm"], keepsOthers: true });
   return [
+    ...(sites.some(buildsAssets) ? [{ name: "Node.js", items: [node] }] : []),
     {
       name: "users of sites",
       items: [

@@ -15,13 +15,15 @@ work=/var/lib/nonet/builds/$site
 code=/srv/sites/$site/releases/$release
 archive=$storage/releases/$release
 kept=5
+seconds=900
+current=$(cat "$storage/release" 2>/dev/null || true)
 
 # Runs a program as a user who sees these folders only, after visitors as in in_site: work USER PLACES PROGRAM...
 work() {
   as=$1 places=$2
   shift 2
   systemd-run --quiet --pipe --wait --collect --unit="site-$site-build-$$" --slice="sites-$site.slice" --uid="$as" --gid="$as" \
-    --property=BindPaths="$places" --property=RuntimeMaxSec=900 \
+    --property=BindPaths="$places" --property=RuntimeMaxSec=$seconds \
     --property=CPUWeight=10 -- "$@" >>"$work.log" 2>&1 && return 0
   echo "The code of $site could not be fetched and built:" >&2
   tail -n 15 "$work.log" >&2
@@ -66,11 +68,14 @@ runuser -u nonet-fetch -- head -c 65536 "$work/fetch/known_hosts" >"$storage/kno
 rm -rf "$work/fetch"
 chown -hR "$user:" "$work/code" "$work/home"
 
+# Once visitors get assets that build_assets has made, a release without them would break the site.
+needs_assets=false
+[ "$(sed -n 2p "$storage/releases/$current.txt" 2>/dev/null)" != built ] || needs_assets=true
 # `release` puts the secrets of the site in the place of these, which are as long.
 database=$(grep -E '^DB_(HOST|DATABASE|USERNAME)=' "/etc/nonet/sites/$site")
 # shellcheck disable=SC2086
 work "$user" "$work/code:$code $work/home" env $database HOME="$work/home" DB_PASSWORD=NONET-STANDS-HERE-FOR-THE-DATABASE-PASSWORD \
-  SITE_SECRET=NONET-STANDS-HERE-FOR-THE-SECRET-OF-A-SITE- sh -euc '
+  SITE_SECRET=NONET-STANDS-HERE-FOR-THE-SECRET-OF-A-SITE- NEEDS_ASSETS=$needs_assets BUILD_ENDS=$(($(date +%s) + seconds)) sh -euc '
 cd "$1"
 if grep -q . "$HOME/settings"; then
   rm -f .env
@@ -100,10 +105,11 @@ for folder; do
 done' sh "$storage/files/shared" "$code" "$@"
 
 runuser -u "$user" -- tar -cz -C "$work/code" . >"$archive.part"
+# The commit, and below it the report of build_assets, if there is one.
 echo "$commit" >"$archive.txt"
+runuser -u "$user" -- timeout 10 head -c 3000 "$work/home/assets" >>"$archive.txt" 2>/dev/null || true
 mv "$archive.part" "$archive.tar.gz"
 
-current=$(cat "$storage/release" 2>/dev/null || true)
 for old in $(printf '%s\n' "$storage/releases"/*.tar.gz | sort -r | tail -n "+$((kept + 1))"); do
   name=$(basename "$old" .tar.gz)
   [ "$name" = "$current" ] || rm -f "$old" "${old%.tar.gz}.txt"

@@ -104,6 +104,7 @@ export function setUpReleases(): void {
   const programs = {
     build_release: "features/hosting/sites/programs/build_release.sh",
     release: "features/hosting/sites/programs/release.sh",
+    build_assets: "features/hosting/sites/programs/build_assets.sh",
     run_once: "features/hosting/sites/programs/run_once.sh",
     keep_worker: "features/hosting/sites/programs/keep_worker.sh",
     in_site: "features/hosting/sites/programs/in_site.sh",
