@@ -78,6 +78,7 @@ export const destroy = playbook({
         : ` Kept, because they are not in the inventory: ${foreign.map(({ label }) => label).join(", ")}.`;
     return {
       summary: `Deletes ${pluralize(ours.length, "machine")} with all data.${kept}${describeReserved(await addReserved(context, name, ours))}`,
+      omitsAddressWarning: true,
       deletes: ours.map(({ node, label, id }) => ({ node, label, id, monthlyUsd: null })),
       impact: joinSentences(
         "All sites go offline; their live data and addresses are lost. Backups, if any, are kept and still billed.",

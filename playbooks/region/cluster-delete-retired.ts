@@ -48,6 +48,7 @@ export const clusterDeleteRetired = playbook({
         mayHaveExport &&
           "If an earlier failover had an export, it is on an admin1 that is retired by now: fetch it first.",
       ),
+      omitsAddressWarning: true,
       deletes: await priceMachines(context, machines),
       changes: generations.map(({ blueprint, state }) => ({
         node: "admin1",

@@ -3,7 +3,7 @@ import type { Json } from "../../src/core/util/json.ts";
 import { describeSiteActivity, describePauses } from "./steps/traffic/describe-site.ts";
 import { findServedSite } from "../../src/core/settings/served-site.ts";
 import { SiteName } from "../../src/core/settings/hosted-site.ts";
-import type { Cluster } from "../../src/core/cluster/cluster.ts";
+import { nodesWith, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { listSftpUsers } from "../../src/core/settings/sftp-user.ts";
 import { findProblems } from "../../src/cluster/health/observe-cluster.ts";
 import { observeValue, readFact } from "../../src/cluster/observation/query-node.ts";
@@ -83,6 +83,7 @@ async function describeSites(
 
   const cause = await findCause(context, whole, visits);
   const backups = await describeSiteBackups(context, whole);
+  const outgoingAddresses = listOutgoingAddresses(cluster);
   const table = {
     columns: ["site", "domain", "release", "commit", "answer", "certificate", ...backups.columns],
     rows: visits.map((visit) => [
@@ -108,9 +109,11 @@ async function describeSites(
     lines: [
       ...visits.flatMap(describeOtherReleases),
       ...(mailWarning === "" ? [] : [mailWarning]),
+      `Calls to other services come from: ${outgoingAddresses.join(", ")}`,
       ...(await describeAccess(services, cluster)),
     ],
     data: {
+      outgoingAddresses,
       sites: visits.map((visit) => ({
         name: visit.name,
         domain: visit.domain,
@@ -141,6 +144,12 @@ function listTargets({ blueprint: { site, sites } }: Cluster, withSingleSite: bo
 async function describeMailImpact(context: PlanContext, cluster: Cluster): Promise<string> {
   const dns = await observeValue(context, () => inspectDomains(context, cluster, domainsOf(cluster.blueprint)));
   return dns.known ? dns.value.mail : "";
+}
+
+/** Each web server calls from its own addresses and not from the public one. */
+function listOutgoingAddresses(cluster: Cluster): string[] {
+  const webs = nodesWith(cluster, "web");
+  return [...webs.map(({ ipv4 }) => ipv4.address), ...webs.flatMap(({ ipv6 }) => ipv6?.address ?? [])];
 }
 
 function describeOtherReleases({ name, otherReleases }: Visit): string[] {

@@ -126,6 +126,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
     impact,
     ...(existing.length === 0 && {
       impact: "None; the cluster is new.",
+      omitsAddressWarning: true,
       cost: describeFirstCost(monthlyUsd, backups.storageUsd),
     }),
     creates,

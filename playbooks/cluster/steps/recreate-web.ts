@@ -57,10 +57,7 @@ export async function planRecreation(context: PlanContext, cluster: Cluster, web
       `Moves ${node} to another host: drains it, deletes its machine with its logs, and creates a new one.`,
       rollout.note,
     ),
-    warnings: [
-      `${node} gets other public addresses: update outside services that allow ${web.ipv4.address}.`,
-      ...warnings,
-    ],
+    warnings,
     explanation: ["Linode moves no machine within a region on request.", firstUpdatesNote],
     risk,
     impact,

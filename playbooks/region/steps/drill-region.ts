@@ -57,6 +57,7 @@ export async function planRegionDrill(context: PlanContext, name: string): Promi
     creates,
     deletes: await priceMachines(context, left.flat()),
     warnings,
+    omitsAddressWarning: true,
     explanation,
     usualSeconds: (await findLastRegionDrill(services, name))?.seconds ?? usualSeconds,
   };

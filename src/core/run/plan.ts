@@ -3,6 +3,7 @@ import { sha256 } from "../util/hash.ts";
 import { canonicalJson, type Json } from "../util/json.ts";
 import { Disruption } from "../cluster/disruption.ts";
 import { Change } from "../cluster/operation.ts";
+import { listAddressWarnings } from "./outgoing-addresses.ts";
 import { removeEffects } from "./plan-effects.ts";
 
 /** The worst effect a run may have; decides which approval it needs. */
@@ -79,11 +80,19 @@ export const Plan = z.object({
 export type Plan = Readonly<z.infer<typeof Plan>>;
 
 /** What a playbook's `plan` returns: a summary, and whatever differs from the defaults. */
-export type PlanDetails = Pick<Plan, "summary"> & Partial<Plan>;
+export type PlanDetails = Pick<Plan, "summary"> &
+  Partial<Plan> & {
+    /** Set where the web servers that it creates or deletes change nothing for a live site: those of a drill, or of a new cluster. */
+    readonly omitsAddressWarning?: boolean;
+  };
 
-/** Adds the defaults and the fields of its playbook to a plan. */
-export function completePlan<I extends object>(playbook: PlannedPlaybook<I>, input: I, details: PlanDetails): Plan {
-  return {
+/** Adds the defaults and the fields of its playbook to a plan, and the warnings that follow from its machines. */
+export function completePlan<I extends object>(
+  playbook: PlannedPlaybook<I>,
+  input: I,
+  { omitsAddressWarning = false, ...details }: PlanDetails,
+): Plan {
+  const plan: Plan = {
     playbook: playbook.name,
     version: playbook.version,
     cluster: playbook.cluster(input),
@@ -98,6 +107,8 @@ export function completePlan<I extends object>(playbook: PlannedPlaybook<I>, inp
     fingerprint: "",
     ...details,
   };
+  const warnings = omitsAddressWarning ? [] : listAddressWarnings(plan);
+  return warnings.length === 0 ? plan : { ...plan, warnings: [...(plan.warnings ?? []), ...warnings] };
 }
 
 /** The fields of a playbook that its plans repeat. */

@@ -23,6 +23,7 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
   expect(plan).toMatch(/The newest backups: databases of 20.* UTC and files of 20/);
   expect(plan).toContain(`shop.example.org (A ${harness.address}, TTL 1 h)`);
   expect(plan).toContain("blog.example.net (TTL unknown)");
+  expect(plan).toContain("will come from new addresses, those of web1 and web2");
   expect(plan).toMatch(/\$\d+\.\d\d a month, and the old machines/);
 
   const machines = await harness.listMachines();
