@@ -3,6 +3,7 @@ import { delimiter } from "node:path";
 import { afterAll, expect, vi } from "vitest";
 import { debian13NginxPath, hasDebian13Nginx } from "../../../../../harness/serving/debian-13-nginx.ts";
 import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
+import { pollUntil } from "../../../../../harness/poll-until.ts";
 import { present, renderedFiles } from "../../../../../harness/rendered-files.ts";
 import { askPage, type Question } from "../../../../../harness/serving/load.ts";
 import { startStack } from "../../../../../harness/serving/stack.ts";
@@ -72,6 +73,13 @@ export async function startBusySites(
 }
 
 export type BusySites = Awaited<ReturnType<typeof startBusySites>>;
+
+/** Makes the queue log each request that joins it. On busy cores, that can be seconds after it was sent. */
+export const logJoining = (text: string) =>
+  text.replace("table.insert(waiting, visit)", '$& ngx.log(ngx.ERR, "queued for ", ngx.var.host)');
+
+export const waitUntilQueued = (sites: BusySites, site: string, count: number) =>
+  pollUntil(`${count} requests wait`, () => sites.readErrorLogs().split(`queued for ${site}.`).length > count);
 
 /** Ends them after the tests, and fails if a program inside nginx did. */
 export function closeAfterAll(find: () => BusySites): void {

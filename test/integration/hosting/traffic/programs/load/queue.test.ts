@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { countStatuses, sendLoadFor, type Answer, type Question } from "../../../../../harness/serving/load.ts";
 import { pollUntil } from "../../../../../harness/poll-until.ts";
-import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-sites.ts";
+import { canServe, closeAfterAll, logJoining, startBusySites, waitUntilQueued, type BusySites } from "./busy-sites.ts";
 
 const workers = 2;
 
@@ -23,13 +23,6 @@ async function occupy(sites: BusySites, site: string) {
 
 /** The queue counts as standing after a second. */
 const letStand = () => setTimeout(1500);
-
-/** Makes the queue log each request that joins it. On busy cores, that can be seconds after it was sent. */
-const logJoining = (text: string) =>
-  text.replace("table.insert(waiting, visit)", '$& ngx.log(ngx.ERR, "queued for ", ngx.var.host)');
-
-const waitUntilQueued = (sites: BusySites, site: string, count: number) =>
-  pollUntil(`${count} requests wait`, () => sites.readErrorLogs().split(`queued for ${site}.`).length > count);
 
 describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (debian) => {
   let sites: BusySites;

@@ -105,7 +105,7 @@ function balancer.start()
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid())
   web_servers.start_checks()
   assert(ngx.timer.every(0.5, judge_sites))
-  assert(ngx.timer.every(1, workers.renew_leases))
+  workers.start_renewals()
 end
 
 --- A line for each ejection: site, web server, symptom, since when, percent, failed trials, status, seconds, path.

@@ -8,10 +8,13 @@ local workers = {}
 
 ---@class Lease
 ---@field worker Worker
+---@field client string
+---@field id integer stored beside the client, so that a lease that has expired cannot end the next one
 
 local shared = ngx.shared.workers
 
-local LEASE_SECONDS = 5
+local LEASE_SECONDS, RENEWAL_SECONDS = 5, 1
+local LARGEST_ID = 2 ^ 31 - 1
 
 --- By the key of the site, and the name of the web server.
 ---@type table<string, table<string, Worker[]>>
@@ -33,15 +36,51 @@ function workers.load(path)
   end
 end
 
+---@param lease Lease
+---@return boolean
+local function is_held(lease)
+  return select(2, shared:get(lease.worker.key)) == lease.id
+end
+
+local function renew_leases()
+  for lease in pairs(leases) do
+    local key = lease.worker.key
+    if is_held(lease) then shared:expire(key, LEASE_SECONDS) else shared:add(key, lease.client, LEASE_SECONDS, lease.id) end
+  end
+end
+
+local is_lingering = false
+
+--- After a reload, nginx runs no periodic timer in the old process, which still finishes its requests.
+local function renew_until_released()
+  if is_lingering then return end
+  is_lingering = true
+  while next(leases) do
+    renew_leases()
+    ngx.sleep(RENEWAL_SECONDS)
+    -- A lease that was lost after an error would keep the process for ever.
+    collectgarbage()
+  end
+  is_lingering = false
+end
+
+function workers.start_renewals()
+  assert(ngx.timer.every(RENEWAL_SECONDS, function(is_exiting)
+    if is_exiting then renew_until_released() else renew_leases() end
+  end))
+end
+
 ---@param site string
 ---@param server string
 ---@param client string
 ---@return Lease? lease nil if none is free
 function workers.take(site, server, client)
+  local id = math.random(LARGEST_ID)
   for _, worker in ipairs(workers.pools[site][server] or {}) do
-    if shared:add(worker.key, client, LEASE_SECONDS) then
-      local lease = { worker = worker }
+    if shared:add(worker.key, client, LEASE_SECONDS, id) then
+      local lease = { worker = worker, client = client, id = id }
       leases[lease] = true
+      if ngx.worker.exiting() and not is_lingering then ngx.timer.at(0, renew_until_released) end
       return lease
     end
   end
@@ -51,7 +90,7 @@ end
 ---@param lease Lease
 function workers.release(lease)
   leases[lease] = nil
-  shared:delete(lease.worker.key)
+  if is_held(lease) then shared:delete(lease.worker.key) end
 end
 
 ---@param site string
@@ -65,10 +104,6 @@ function workers.count_by_client(site)
     end
   end
   return counts
-end
-
-function workers.renew_leases()
-  for lease in pairs(leases) do shared:expire(lease.worker.key, LEASE_SECONDS) end
 end
 
 return workers
