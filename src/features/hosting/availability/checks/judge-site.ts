@@ -45,7 +45,7 @@ function chooseState(evidence: SiteEvidence, failing: SiteHealth["servers"], has
   const { probe, overload, isProbeExcused } = evidence;
   const noticed = failing.filter(({ failure }) => !hiddenFailures.has(failure));
   if (probe?.failure != null) {
-    // Also an ejected server can be to blame: it gets trial requests.
+    // Also an ejected server can be to blame: it gets requests when the others are full, and between its ejections.
     const isOfOneServer = noticed.some(
       ({ failure }) => failure === probe.failure || [failure, probe.failure].every(hasWaited),
     );
@@ -81,7 +81,7 @@ function findFailingServers({ servers, overload }: SiteEvidence): SiteHealth["se
   );
 }
 
-/** Requests that an overloaded site turns away in 20 s, and their share: more than the trials of an ejected server. */
+/** Requests that an overloaded site turns away in 20 s, and their share. */
 const overloadLimit = { errors: 3, share: 0.02 };
 
 export function judgeOverload(turnedAway: TurnedAway | undefined): SiteHealth["overload"] {

@@ -126,7 +126,7 @@ function explainServer(failures: readonly ServerFailure[]): string {
     return `The health check fails there (${failures[0]?.failure}), and passes on another web server.`;
   return (
     `The load balancer ejected it for ${first.site} at ${formatUtcTime(first.ejectedAt)}: ${first.failure}. ` +
-    `Visitors of ${nameSites(ejected)} go to the other web servers, if those can take them, until it passes trial requests.`
+    `Visitors of ${nameSites(ejected)} go to the other web servers, if those can take them, until it serves well again.`
   );
 }
 

@@ -20,7 +20,7 @@ printf 'GET /ejections HTTP/1.0\r\n\r\n' >&3
 read -r -d '' -t 1 reply <&3
 [ $? -le 128 ] && echo "$reply"`;
 
-/** The ejections that a failed trial request has confirmed. A balancer that answers 404 ejects no servers. */
+/** The ejections that a failed check or a relapse has confirmed. A balancer that answers 404 ejects no servers. */
 export const confirmedEjections: Fact<readonly Ejection[]> = {
   name: "ejections",
   script: sh`bash --norc -c ${request}`,
@@ -37,8 +37,9 @@ function parseLine(line: string): Ejection[] {
   if (line === "") return [];
   if (!/^(?:\S+ ){3}(?:[\d.]+(?: |$)){5}/.test(line))
     throw unreadableFactError("The list of ejections has an unexpected line.");
-  const [key = "", node = "", symptom = "", since, percent, failedTrials, status, seconds, path = ""] = line.split(" ");
-  if (failedTrials === "0") return [];
+  const [key = "", node = "", symptom = "", since, percent, confirmations, status, seconds, path = ""] =
+    line.split(" ");
+  if (confirmations === "0") return [];
 
   const outcomes: Readonly<Record<string, string>> = {
     busy: "found no free PHP worker",

@@ -1,5 +1,5 @@
 // @module-tag ci
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { countStatuses, sendLoadDuring, sendLoadFor } from "../../../../../harness/serving/load.ts";
 import { pollUntil } from "../../../../../harness/poll-until.ts";
 import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-sites.ts";
@@ -21,7 +21,7 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
   beforeAll(async () => {
     sites = await startBusySites(
       debian,
-      [...faults.map(({ site }) => site), "blog", "broken", "orders", "checked", "cut", "tagged"],
+      [...faults.map(({ site }) => site), "blog", "broken", "orders", "checked", "cut", "tagged", "spare", "full"],
       10,
     );
   });
@@ -44,9 +44,8 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
       await visitUntil(1);
       expect(await sites.listEjectionsOf(site)).toEqual([expect.stringMatching(`^${site} web2 ${symptom}$`)]);
 
-      // At most 1 % of 500. Several trials may be under way before the first has failed; the pause is then longer.
-      const pages = (await sendLoadFor(20, 25, ask)).filter((_, number) => number % 2 === 0);
-      expect(pages.filter(({ headers }) => headers["x-served-by"] !== "web1").length).toBeLessThanOrEqual(5);
+      const pages = (await sendLoadFor(5, 10, ask)).filter((_, number) => number % 2 === 0);
+      expect(pages.filter(({ headers }) => headers["x-served-by"] !== "web1")).toEqual([]);
       expect(await listServers("blog")).toEqual(new Set(["web1", "web2"]));
 
       sites.web2.signal(site, "SIGCONT");
@@ -56,7 +55,7 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
     });
   }
 
-  test.concurrent("one failed visitor is enough where the health check fails too, and no other is its trial", async () => {
+  test.concurrent("one failed visitor is enough where the health check fails too, and no other is sent there", async () => {
     await listServers("checked");
     sites.web2.putFile("checked", "fault.php", "http_response_code(500);");
     // One of the first requests may have been slow. The health check that this starts can find the fault before any visitor.
@@ -66,6 +65,37 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
     await pollUntil("it is out", async () => (await sites.listEjectionsOf("checked")).length > 0);
     expect(await sites.listEjectionsOf("checked")).toEqual(["checked web2 errors"]);
     expect(countStatuses(await sendLoadFor(5, 10, () => sites.ask("checked")))).toEqual({ 200: 50 });
+  });
+
+  test.concurrent("nobody waits while it is idle and passes the health check", async () => {
+    sites.web2.putFile("spare", "fault.php", "if (isset($_GET['report'])) usleep(700000);");
+    const isOut = async () => (await sites.listEjectionsOf("spare")).length > 0;
+    await sendLoadDuring(
+      () => pollUntil("it is out", isOut),
+      10,
+      () => sites.ask("spare", "/?report"),
+    );
+    sites.web2.putFile("spare", "fault.php", "");
+
+    // web1 has workers for ten of them.
+    const slow = Array.from({ length: 15 }, () => sites.ask("spare", "/?until=over"));
+    await expect.poll(() => sites.listRuns("spare").filter((run) => run.includes("until"))).toHaveLength(15);
+    expect(await listServers("spare")).toEqual(new Set(["web2"]));
+    expect(sites.readErrorLogs()).not.toContain("is back for spare");
+    sites.putFile("spare", "over", "");
+    await Promise.all(slow);
+  });
+
+  test.concurrent("visitors rather wait than go to one that fails the health check", async () => {
+    sites.web2.putFile("full", "fault.php", "http_response_code(500);");
+    const isOut = async () => (await sites.listEjectionsOf("full")).length > 0;
+    await sendLoadDuring(
+      () => pollUntil("it is out", isOut),
+      10,
+      () => sites.ask("full"),
+    );
+    const answers = await Promise.all(Array.from({ length: 30 }, () => sites.ask("full", "/?ms=2000")));
+    expect(countStatuses(answers)).toEqual({ 200: 30 });
   });
 
   test.concurrent("it is out for a stylesheet that only its peer has", async () => {
@@ -106,5 +136,39 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
     const runs = sites.listRuns("orders");
     expect(runs).toHaveLength(new Set(runs).size);
     expect(runs).toHaveLength(orders);
+  });
+});
+
+describe.runIf(canServe)("the end of an ejection", () => {
+  async function startFailing(condition: string) {
+    const shorten = (text: string) => text.replace("EJECTION_SECONDS = 30", "EJECTION_SECONDS = 1");
+    const sites = await startBusySites(13, ["shop"], 10, 1, shorten);
+    onTestFinished(sites.close);
+    sites.web2.putFile("shop", "fault.php", `if (${condition}) http_response_code(500);`);
+    const readConfirmations = async () => {
+      const text = await (await fetch(`http://127.0.0.1:${sites.balancer.health}/ejections`)).text();
+      return Number(text.split(" ")[5]);
+    };
+    const isConfirmed = async () => (await readConfirmations()) > 0;
+    await sendLoadDuring(
+      () => pollUntil("the ejection is confirmed", isConfirmed),
+      30,
+      () => sites.ask("shop", "/?cart"),
+    );
+    return { sites, isConfirmed, countReturns: () => sites.readErrorLogs().split("web2 is back").length - 1 };
+  }
+
+  test("a web server stays out for as long as it fails the health check", async () => {
+    const { sites, countReturns } = await startFailing("true");
+    expect(countReturns()).toBe(0);
+    sites.web2.putFile("shop", "fault.php", "");
+    await expect.poll(countReturns).toBe(1);
+    expect(await sites.listEjections()).toEqual([]);
+  });
+
+  test("one that passes it returns without any visitor, and stays listed if it has relapsed", async () => {
+    const { isConfirmed, countReturns } = await startFailing("isset($_GET['cart'])");
+    await expect.poll(countReturns).toBe(2);
+    expect(await isConfirmed()).toBe(true);
   });
 });

@@ -8,10 +8,8 @@ local tally = require("tally")
 ---@field path string
 ---@field previous Attempt? of the same request
 ---@field tally Tally?
----@field trial Ejection?
 ---@field begun number
 ---@field delays integer how many of `symptoms.delays` it has reached
----@field has_failed boolean
 ---@field status integer 0 until it is answered
 ---@field is_complete boolean whether the whole body has come
 local Attempt = {}
@@ -27,9 +25,8 @@ local FORGET_SECONDS = 65
 ---@param server WebServer
 ---@param path string
 ---@param previous Attempt?
----@param trial Ejection?
 ---@return Attempt
-function Attempt.begin(site, server, path, previous, trial)
+function Attempt.begin(site, server, path, previous)
   local own = site.tallies[server]
   if own then own.fresh_requests = own.fresh_requests + 1 end
   local attempt = setmetatable({
@@ -38,10 +35,8 @@ function Attempt.begin(site, server, path, previous, trial)
     path = path,
     previous = previous,
     tally = own,
-    trial = trial,
     begun = ngx.now(),
     delays = 0,
-    has_failed = false,
     status = 0,
     is_complete = false,
   }, Attempt)
@@ -53,10 +48,6 @@ end
 function Attempt:report(symptom)
   if symptom == symptoms.errors or symptom == symptoms.late then self.site:doubt(self.server) end
   if self.tally then tally.add(self.tally, symptom, self.status, self.path) end
-  if self.trial and not self.has_failed then
-    self.has_failed = self.trial:weigh(symptom, tally.measure_share(self.site.tallies, symptom))
-    if self.has_failed then self.trial:end_trial(false) end
-  end
 end
 
 ---@param seconds number
@@ -80,7 +71,6 @@ function Attempt:finish(status, symptom)
   if own and status < symptoms.LEFT then own.fresh_answers = own.fresh_answers + 1 end
   if symptom then self:report(symptom) end
   if symptom and symptom.milder then self:report(symptom.milder) end
-  if self.trial and not self.has_failed then self.trial:end_trial(status ~= symptoms.LEFT) end
 end
 
 function Attempt.report_delays()

@@ -108,7 +108,7 @@ function balancer.start()
   workers.start_renewals()
 end
 
---- A line for each ejection: site, web server, symptom, since when, percent, failed trials, status, seconds, path.
+--- A line for each ejection: site, web server, symptom, since when, percent, confirmations, status, seconds, path.
 function balancer.print_ejections()
   for _, key in ipairs(ngx.shared.ejections:get_keys(0)) do
     local line = ngx.shared.ejections:get(key)

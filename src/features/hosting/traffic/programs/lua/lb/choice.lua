@@ -45,13 +45,4 @@ function choice.find_fallback(site, previous)
   return (assert(best, "all web servers are marked as down"))
 end
 
----@param site Site
----@return WebServer?, Ejection? ejected one for which this request is a trial
-function choice.find_trial(site)
-  for server, ejection in pairs(site.ejections) do
-    if server.state == "open" and ejection:begin_trial(#site.serving + 1) then return server, ejection end
-  end
-  return nil
-end
-
 return choice

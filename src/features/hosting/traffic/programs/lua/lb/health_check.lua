@@ -38,6 +38,14 @@ local function ask(key, server, seconds, path)
   return status >= 500 and symptoms.errors or nil, status
 end
 
+--- Runs in a timer.
+---@param key string
+---@param server WebServer
+---@return boolean
+function health_check.is_passed(key, server)
+  return not (health_check.pages[key] and ask(key, server, LATE.seconds))
+end
+
 --- How the check fails on a web server, both before and after a peer has passed it with ease. Runs in a timer.
 ---@param key string
 ---@param server WebServer

@@ -17,7 +17,7 @@ local POLL_SECONDS, CLAIM_SECONDS = 0.01, 0.1
 --- For a site: how many workers the client of a claim has, and the process that made it.
 local claims = ngx.shared.worker_claims
 
---- Prefers the web server whose turn it is. While none serves, nobody waits here.
+--- Prefers the web server whose turn it is, and takes an ejected one last. While none serves, nobody waits here.
 ---@param visit Visit
 ---@return boolean may_go
 local function take_worker(visit)
@@ -27,7 +27,15 @@ local function take_worker(visit)
     if visit.lease then break end
     visit.server, visit.lease = server, workers.take(site.key, server.name, visit.client)
   end
-  return visit.lease ~= nil or #site.serving == 0
+  if visit.lease then return true end
+  for server in pairs(site.ejections) do
+    visit.lease = site:is_spare(server) and workers.take(site.key, server.name, visit.client) or nil
+    if visit.lease then
+      visit.server = server
+      return true
+    end
+  end
+  return #site.serving == 0
 end
 
 ---@param visit Visit?

@@ -1,7 +1,6 @@
 -- Written by Nonet. Which web servers a site uses: outlier detection. Each process of nginx judges by its own requests.
 local Ejection = require("ejection")
 local health_check = require("health_check")
-local queue = require("queue")
 local symptoms = require("symptoms")
 local tally = require("tally")
 local web_servers = require("web_servers")
@@ -17,7 +16,7 @@ local web_servers = require("web_servers")
 ---@field serving WebServer[]
 ---@field tallies table<WebServer, Tally> of those that serve
 ---@field ejections table<WebServer, Ejection>
----@field returned_at table<WebServer, number>
+---@field ended table<WebServer, Ejection> the last ejection of each that is back
 ---@field pending table<WebServer, integer> requests without an answer
 ---@field waiting Visit[] its queue, the oldest first
 ---@field admitted_at number when one of those last got a worker
@@ -25,16 +24,14 @@ local web_servers = require("web_servers")
 ---@field spare_checks number
 ---@field doubted_at number
 ---@field suspicion Suspicion?
----@field needed_at number when it last had to take a slow web server back
 ---@field version integer of `web_servers`
 local Site = {}
 Site.__index = Site
 
+local reports = ngx.shared.ejections
+
 -- A hiccup is over by then.
 local SUSPICION_SECONDS = 1.4
-local RELAPSE_SECONDS = 30
--- For so long, a site that has turned out to need a slow web server puts up with it.
-local TOLERANCE_SECONDS = 60
 -- A check costs the site a page, so doubts get three at once, and then one in 20 seconds.
 local MOST_CHECKS, CHECKS_PER_ROUND = 3, 1 / 40
 -- A web server at which so many more requests wait gets a check each second, even if those are used up.
@@ -45,7 +42,7 @@ local CHECK_SECONDS = 10
 ---@param key string
 ---@return Site
 function Site.new(key)
-  local site = { key = key, ejections = {}, returned_at = {}, pending = {}, needed_at = 0, version = -1 }
+  local site = { key = key, ejections = {}, ended = {}, pending = {}, version = -1 }
   site.spare_checks, site.doubted_at, site.waiting, site.admitted_at = MOST_CHECKS, 0, {}, 0
   for _, server in ipairs(web_servers.list) do site.pending[server] = 0 end
   return setmetatable(site, Site)
@@ -72,13 +69,22 @@ function Site:follow_web_servers()
 end
 
 ---@param server WebServer
----@param ejection Ejection
-function Site:eject(server, ejection)
-  -- Some faults show only under the full load.
-  if ngx.now() - (self.returned_at[server] or 0) < RELAPSE_SECONDS then ejection:pause(ejection.example.recent) end
+---@param symptom Symptom
+---@param share number
+---@param example {status: integer, path: string}
+function Site:eject(server, symptom, share, example)
+  local ejection = Ejection.new(symptom, share, example, self.ended[server])
   self.ejections[server] = ejection
   ngx.log(ngx.ERR, server.name, " is ejected for ", self.key, ": ", ejection:format())
   self:regroup()
+end
+
+--- Whether an ejected web server takes the requests that would otherwise wait for a worker.
+---@param server WebServer?
+---@return boolean
+function Site:is_spare(server)
+  local ejection = self.ejections[server]
+  return ejection ~= nil and ejection.passes_check and server.state == "open"
 end
 
 --- The least busy of the others that serve.
@@ -110,8 +116,7 @@ function Site:doubt(server)
     self.doubted = nil
     if not (symptom and self.tallies[server] and self:find_peer(server)) then return end
     if symptom == symptoms.late and self.waiting[1] then return end
-    local example = { recent = 1, status = status, path = health_check.pages[self.key].path }
-    self:eject(server, Ejection.new(symptom, 1, example))
+    self:eject(server, symptom, 1, { status = status, path = health_check.pages[self.key].path })
   end)
   if not is_started then return end
   self.doubted, self.doubted_at, self.spare_checks = server, ngx.now(), math.max(0, self.spare_checks - 1)
@@ -119,16 +124,29 @@ end
 
 ---@param server WebServer
 ---@param ejection Ejection
+function Site:take_back(server, ejection)
+  self.ejections[server], self.ended[server], self.spare_checks = nil, ejection, MOST_CHECKS
+  -- One that keeps relapsing stays on the list between its ejections, so that its alert stays open.
+  local key = self.key .. " " .. server.name
+  if ejection.is_relapse then reports:expire(key, Ejection.RELAPSE_SECONDS) else reports:delete(key) end
+  ngx.log(ngx.ERR, server.name, " is back for ", self.key)
+  self:regroup()
+end
+
+---@param server WebServer
+---@param ejection Ejection
 function Site:check_ejected(server, ejection)
   if ngx.now() < ejection.check_at then return end
   local is_started = ngx.timer.at(0, function()
-    ejection:end_check(health_check.compare(self.key, server, self:find_peer(server)) ~= nil)
+    ejection.passes_check = health_check.is_passed(self.key, server)
+    local is_worse = not ejection.passes_check and health_check.compare(self.key, server, self:find_peer(server)) ~= nil
+    if ejection:end_check(is_worse) and self.ejections[server] == ejection then self:take_back(server, ejection) end
   end)
   if is_started then ejection.check_at = ngx.now() + CHECK_SECONDS end
 end
 
 function Site:eject_outlier()
-  local server, symptom = tally.find_outlier(self.tallies, ngx.now() - self.needed_at < TOLERANCE_SECONDS)
+  local server, symptom = tally.find_outlier(self.tallies)
   local suspicion = self.suspicion
   if not (server and symptom and suspicion and suspicion.server == server) then
     self.suspicion = server and { server = server, since = ngx.now(), counts = {}, requests = 0 }
@@ -139,31 +157,8 @@ function Site:eject_outlier()
   for one, count in pairs(own.counts) do suspicion.counts[one] = (suspicion.counts[one] or 0) + count.fresh end
   if own.counts[symptom].fresh > 0 and ngx.now() - suspicion.since > SUSPICION_SECONDS then
     local share = suspicion.counts[symptom] / math.max(1, suspicion.requests)
-    self:eject(server, Ejection.new(symptom, share, own.counts[symptom]))
+    self:eject(server, symptom, share, own.counts[symptom])
   end
-end
-
----@param server WebServer
----@param ejection Ejection
-function Site:review(server, ejection)
-  local report_key = self.key .. " " .. server.name
-  local is_only_slow = ejection.symptom.seconds ~= nil
-  ejection.is_needed = tally.measure_share(self.tallies, ejection.symptom) >= ejection.share / 2
-    or tally.measure_share(self.tallies, symptoms.errors) >= ejection.share / 2
-    or (is_only_slow and queue.is_standing(self))
-  if not ejection:is_over() then
-    ngx.shared.ejections:set(report_key, ejection:format(), 2)
-    return self:check_ejected(server, ejection)
-  end
-  if not ejection.is_needed then
-    self.returned_at[server] = ngx.now()
-  elseif is_only_slow then
-    self.needed_at = ngx.now()
-  end
-  self.ejections[server], self.spare_checks = nil, MOST_CHECKS
-  ngx.shared.ejections:delete(report_key)
-  ngx.log(ngx.ERR, server.name, " is back for ", self.key)
-  self:regroup()
 end
 
 --- Called twice a second.
@@ -171,7 +166,10 @@ function Site:judge()
   self:follow_web_servers()
   self:eject_outlier()
   if ngx.now() - self.doubted_at > CHECK_SECONDS then self.doubted = nil end
-  for server, ejection in pairs(self.ejections) do self:review(server, ejection) end
+  for server, ejection in pairs(self.ejections) do
+    reports:set(self.key .. " " .. server.name, ejection:format(), 2)
+    self:check_ejected(server, ejection)
+  end
   tally.fade(self.tallies)
   self.spare_checks = math.min(MOST_CHECKS, self.spare_checks + CHECKS_PER_ROUND)
 end

@@ -94,24 +94,13 @@ end
 --- Beside a web server that fails at once, a healthy one looks slow. Beside one that hangs, it has all the site's usual
 --- errors. So bad answers count only against good ones, and until there are some, only a long delay counts.
 ---@param tallies table<WebServer, Tally>
----@param tolerates_slowness boolean
 ---@return WebServer?, Symptom?
-function tally.find_outlier(tallies, tolerates_slowness)
+function tally.find_outlier(tallies)
   local server, symptom = find_worst(tallies, symptoms.of_answers, measure_possible)
   if server then return server, symptom end
   local is_unclear = find_worst(tallies, symptoms.of_answers, measure_similar) ~= nil
-  local delays = (tolerates_slowness or is_unclear) and symptoms.long_delays or symptoms.delays
+  local delays = is_unclear and symptoms.long_delays or symptoms.delays
   return find_worst(tallies, delays, measure_similar)
-end
-
---- The highest share of requests with this symptom, or nearly.
----@param tallies table<WebServer, Tally>
----@param symptom Symptom
----@return number
-function tally.measure_share(tallies, symptom)
-  local highest = 0
-  for _, one in pairs(tallies) do highest = math.max(highest, measure_similar(one, symptom)) end
-  return highest
 end
 
 --- Called twice a second.

@@ -86,18 +86,15 @@ end
 --- A request that goes elsewhere than it had waited for does not wait again.
 ---@return WebServer
 function Visit:begin_attempt()
-  local site, server, trial = self.site, nil, nil
-  if self.failed or not site.tallies[self.server] then
+  local site, server = self.site, self.server
+  if self.failed or not (site.tallies[server] or site:is_spare(server)) then
     server = choice.find_fallback(site, self.failed)
-  elseif self.lease or self.is_file then
-    server, trial = choice.find_trial(site)
   end
-  server = server or self.server
   if self.lease and self.lease.worker.server ~= server.name then
     workers.release(self.lease)
     self.lease = workers.take(site.key, server.name, self.client)
   end
-  self.attempt = Attempt.begin(site, server, self.path, self.failed, trial)
+  self.attempt = Attempt.begin(site, server, self.path, self.failed)
   return server
 end
 

@@ -44,8 +44,11 @@ end
 
 local function renew_leases()
   for lease in pairs(leases) do
-    local key = lease.worker.key
-    if is_held(lease) then shared:expire(key, LEASE_SECONDS) else shared:add(key, lease.client, LEASE_SECONDS, lease.id) end
+    if is_held(lease) then
+      shared:expire(lease.worker.key, LEASE_SECONDS)
+    else
+      shared:add(lease.worker.key, lease.client, LEASE_SECONDS, lease.id)
+    end
   end
 end
 
