@@ -29,11 +29,10 @@ function balancerConf(cluster: Cluster): string {
   geo $own {
     default 0;
 ${cluster.nodes.map(({ ipv4 }) => `    ${ipv4.address}/32 1;\n`).join("")}  }
-  # A WebSocket takes the whole connection; only those of other reads are kept for the next request.
-  map $is_unsafe$http_upgrade $connection_to_web {
+  # A WebSocket takes the whole connection; all others are kept for the next request.
+  map $http_upgrade $connection_to_web {
     default upgrade;
-    0 "";
-    1 close;
+    "" "";
   }
   include ${trafficFolder}/http.conf;
 ${includeTrusted.http}${renderUpstream(cluster)}  # What a slow visitor has not taken yet. A larger download keeps its connection to the web server.

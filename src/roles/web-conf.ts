@@ -41,6 +41,7 @@ import {
   requireWorker,
 } from "../features/hosting/traffic/desired/hand-back.ts";
 import { luaPath } from "../features/hosting/traffic/desired/nginx-lua.ts";
+import { noteTicket, ticketsHttp, withdrawalLocation } from "../features/hosting/traffic/desired/tickets.ts";
 import { renderHeaderBuffers } from "../cluster/nginx/desired/own-directives.ts";
 import { statusPage } from "../cluster/web/desired/status-page.ts";
 
@@ -100,7 +101,7 @@ interface Server {
   readonly versioned?: string;
 }
 
-const forBalancers = `    listen 80;\n    listen 443 ssl;\n    listen ${lastResortPort} ssl;\n`;
+const forBalancers = `    listen 80;\n    listen 443 ssl;\n    listen ${lastResortPort} ssl;\n${noteTicket}`;
 
 /** The nginx `server` block of a site: it serves static files, and passes other requests to PHP. */
 function siteServer({ domains, head, root, socket, rules, ...more }: Server): string {
@@ -191,7 +192,7 @@ function describeOwn({ blueprint: { site } }: Cluster): Omit<Server, "head">[] {
  * Directives for the `http` block of both nginx instances: the main one, and the one that serves the shared storage.
  */
 const renderCommon = ({ blueprint }: Cluster): string =>
-  `${renderHeaderBuffers(blueprint.nginx)}${luaPath}  init_by_lua_block { require("php_pool") require("site_rules") }\n${handBackHttp}${fileTypes}${compression}${cacheHints}  ${longNames}`;
+  `${renderHeaderBuffers(blueprint.nginx)}${luaPath}  init_by_lua_block { require("php_pool") require("site_rules") require("tickets") }\n${handBackHttp}${fileTypes}${compression}${cacheHints}  ${longNames}`;
 
 /**
  * `storage.conf`, the configuration of a second nginx that serves all files on the shared storage. During a storage
@@ -228,7 +229,7 @@ export function webConf(cluster: Cluster, node: Node): string {
   const stored = onStorage.map((server) =>
     isSeparate ? passOn(server) : siteServer({ ...server, head: forBalancers }),
   );
-  return `${webHead}${renderCommon(cluster)}${declareHandOver()}${trustBalancers(cluster)}  real_ip_header X-Real-IP;
+  return `${webHead}${renderCommon(cluster)}${ticketsHttp}${declareHandOver()}${trustBalancers(cluster)}  real_ip_header X-Real-IP;
   ssl_certificate ${webCertificateFile};
   ssl_certificate_key ${webCertificateFile};
   ssl_session_cache shared:tls:1m;
@@ -240,7 +241,7 @@ ${visitorMaps}${folderMaps}${sites.length === 0 ? "" : releaseMap + versionMaps}
       access_log off;
       return 200 "ok\\n";
     }
-    location / {
+${withdrawalLocation}    location / {
       ${passToPhp(socket, statusPage)}
     }
   }

@@ -23,8 +23,9 @@ const parameters = {
   SERVER_NAME: "$server_name",
   REDIRECT_STATUS: "200",
   HTTP_HOST: "$host",
-  // Hides that header.
+  // Hides these headers.
   HTTP_X_NONET_PERMIT: '"" if_not_empty',
+  HTTP_X_NONET_TICKET: '"" if_not_empty',
 };
 
 export const phpParametersItem = fileItem(

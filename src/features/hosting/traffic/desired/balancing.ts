@@ -1,11 +1,13 @@
 import { lastResortPort } from "../../../../cluster/firewall/desired/flows.ts";
 import { balancerConfPath } from "../../../../cluster/balancer/ops/facts/nginx-upstreams.ts";
-import { trafficFolder } from "../../../../cluster/balancer/desired/forwarding.ts";
+import { authority, trafficFolder } from "../../../../cluster/balancer/desired/forwarding.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { nodesWith, type Cluster, type Node } from "../../../../core/cluster/cluster.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { estimateMemoryGb, countSingleSiteWorkers } from "../../../../core/cluster/plan-size.ts";
+import { webServerName } from "../../../../core/cluster/secrets.ts";
 import { countWorkers, listServedSites } from "../../../../core/settings/served-site.ts";
+import { toWebLocation } from "./hand-back.ts";
 import { luaPath } from "./nginx-lua.ts";
 import { staticFile } from "./rate-limits.ts";
 
@@ -49,6 +51,7 @@ export function renderUpstream(cluster: Cluster): string {
   lua_shared_dict worker_claims 256k;
   lua_socket_log_errors off;
   lua_check_client_abort on;
+  lua_ssl_trusted_certificate ${authority};
   init_by_lua_block {
     require("balancer").load("${balancerConfPath}")
     require("health_check").load("${healthChecksFile}")
@@ -64,9 +67,13 @@ ${webs.map(renderServer).join("")}    balancer_by_lua_block { require("balancer"
     # A drain waits for the last connection.
     keepalive_timeout 5s;
   }
-  # What may not be repeated gets a new connection, because a web server that reloads closes the idle ones.
+  # For what may not be repeated once a web server has it.
   upstream web_once {
 ${"    server unix:/dev/null;\n".repeat(attempts)}    balancer_by_lua_block { require("balancer").choose_until_sent() }
+    keepalive ${idleConnections * webs.length};
+    keepalive_requests 10000;
+    # What is sent to a machine that has just lost its power fails, so only a busy balancer keeps these connections.
+    keepalive_timeout 1s;
   }
   proxy_next_upstream_tries ${attempts};
 `;
@@ -82,7 +89,7 @@ map $uri $has_file_name {
   default 0;
   "~*${staticFile}" 1;
 }
-${["visit", "permit", "queue_time"].map((name) => `map "" $${name} {\n  default "";\n}\n`).join("")}map "" $gate_of_leaving {
+${["visit", "permit", "ticket", "queue_time"].map((name) => `map "" $${name} {\n  default "";\n}\n`).join("")}map "" $gate_of_leaving {
   default -;
 }
 `;
@@ -92,14 +99,26 @@ export const followRequests = `# Lua can set only a variable that the configurat
   set $visit $visit;
   access_by_lua_block { require("balancer").admit() }
   proxy_set_header X-Nonet-Permit $permit;
+  proxy_set_header X-Nonet-Ticket $ticket;
   body_filter_by_lua_block { if ngx.arg[2] then require("balancer").read_end_of_body() end }
   log_by_lua_block { require("balancer").note_leaving() require("balancer").finish() }`;
+
+const unanswered = "@unanswered";
+
+/** For each `server` block: what becomes of a request that may change something, and has got no answer. See `tickets.ts`. */
+export const unansweredLocation = `location ${unanswered} {
+  content_by_lua_block { require("balancer").repeat_if_unseen("${toWebLocation}", "${webServerName}") }
+  header_filter_by_lua_block { require("balancer").read_header() }
+  log_by_lua_block { require("balancer").finish() }
+}
+`;
 
 /** Directives for each other `location` that passes requests on. They come last, because only the last `if` that holds counts. */
 export const followVisitors = `${followRequests}
   header_filter_by_lua_block { require("balancer").read_header() }
   if ($is_unsafe) {
     proxy_pass https://web_once;
+    error_page 502 = ${unanswered};
     header_filter_by_lua_block { require("balancer").read_header() require("cache_freshness").read_header() }
   }`;
 

@@ -9,7 +9,13 @@ import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { trafficLogs } from "../ops/facts/site-logs.ts";
 import { flagsFolder, flagNames } from "../ops/flag-files.ts";
-import { createHealthChecksItem, createWorkersItem, followVisitors, visitMaps } from "./balancing.ts";
+import {
+  createHealthChecksItem,
+  createWorkersItem,
+  followVisitors,
+  unansweredLocation,
+  visitMaps,
+} from "./balancing.ts";
 import { toWebLocation } from "./hand-back.ts";
 import { cacheHttp, cacheServer, cacheLocation, cacheSockets } from "./page-cache.ts";
 import { applyLimits, limitsHttp } from "./rate-limits.ts";
@@ -111,7 +117,7 @@ location ${toWebLocation} {
   ${cloudflareHeader}
   ${followVisitors}
 }
-${cacheServer}`;
+${unansweredLocation}${cacheServer}`;
 
 /** Directives for the `location` block. Nodes bypass pauses and throttles, because a deploy requests the site. */
 const trafficLocation = `set $forwarded_address $visitor_address;

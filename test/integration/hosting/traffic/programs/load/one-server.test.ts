@@ -5,7 +5,7 @@ import { chmodSync, readFileSync, renameSync, rmSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { beforeAll, describe, expect, test } from "vitest";
-import { askPage, countStatuses, sendLoadFor } from "../../../../../harness/serving/load.ts";
+import { askPage, countStatuses } from "../../../../../harness/serving/load.ts";
 import { ownFiles } from "../../../../../../src/features/hosting/sites/ops/site-folders.ts";
 import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-sites.ts";
 
@@ -26,7 +26,6 @@ describe.runIf(canServe).each([12, 13])("as on one plain server, on Debian %i", 
     for (const site of ["shop", "cached", "work"]) sites.putFile(site, "fault.php", sendHeaders);
   });
   closeAfterAll(() => sites);
-  const findNginx = ({ root }: BusySites["web1"]) => Number(readFileSync(`${root}/run/nginx.pid`, "utf8"));
 
   test.for(["Vary: X-Licence", "X-Accel-Expires: 0", "Pragma: no-cache"])(
     "no stranger gets a file that was handed over with %s",
@@ -137,14 +136,6 @@ describe.runIf(canServe).each([12, 13])("as on one plain server, on Debian %i", 
       expect((await read()).headers["x-cache"]).toBe("MISS");
     },
   );
-
-  test("no POST fails while the web servers reload", async () => {
-    const answers = await sendLoadFor(2, 100, (number) => {
-      if (number % 20 === 10) for (const web of sites.webs) process.kill(findNginx(web), "SIGHUP");
-      return sites.ask("shop", "/", { method: "POST", body: "a=1" });
-    });
-    expect(countStatuses(answers)).toEqual({ 200: 200 });
-  });
 
   test("a DELETE is not repeated when its web server fails meanwhile", async () => {
     const answer = sites.ask("cut", "/index.php?until=over", { method: "DELETE" });

@@ -51,10 +51,23 @@ function balancer.refuse(retry_after)
 end
 
 function balancer.admit()
+  ngx.var.ticket = ""
   local permit = guard(ngx.var.visit == "" and begin_visit or resume_visit)
   if permit == "refused" then return balancer.refuse(RETRY_AFTER) end
   if not permit and ngx.ctx.visit then guard(queue.leave, ngx.ctx.visit) end
   ngx.var.permit = permit or ""
+  local visit = ngx.ctx.visit
+  if visit and not visit.is_safe then guard(visit.issue_ticket, visit) end
+end
+
+--- For a request that may change something, and has got no answer.
+---@param location string that passes it on
+---@param certified_name string of the web servers
+function balancer.repeat_if_unseen(location, certified_name)
+  local visit = visits[tonumber(ngx.var.visit)]
+  ngx.ctx.visit = visit
+  if visit and guard(visit.withdraw, visit, certified_name) then return ngx.exec(location) end
+  return ngx.exit(ngx.HTTP_BAD_GATEWAY)
 end
 
 ---@param visit Visit

@@ -4,6 +4,7 @@ local choice = require("choice")
 local health_check = require("health_check")
 local queue = require("queue")
 local symptoms = require("symptoms")
+local tickets = require("tickets")
 local workers = require("workers")
 
 ---@class Visit
@@ -16,6 +17,9 @@ local workers = require("workers")
 ---@field lease Lease?
 ---@field attempt Attempt? that is under way
 ---@field failed Attempt? the last one that has failed
+---@field passes integer how often nginx has been told to pass it on
+---@field withdrawals integer
+---@field is_withdrawn boolean? from then until it is passed on again
 ---@field queued_at number?
 ---@field bell table? semaphore that wakes it
 ---@field is_waiting boolean?
@@ -25,6 +29,8 @@ Visit.__index = Visit
 
 -- How long a larger answer takes depends on the visitor's connection.
 local DOWNLOAD_BYTES = 256 * 1024
+-- nginx allows a request only ten internal redirects.
+local MOST_WITHDRAWALS = 2
 
 ---@param site Site
 ---@return Visit
@@ -38,6 +44,8 @@ function Visit.new(site)
     is_safe = is_safe,
     is_file = is_safe and var.has_file_name == "1",
     server = choice.take_turn(site, path),
+    passes = 0,
+    withdrawals = 0,
   }, Visit)
 end
 
@@ -63,9 +71,31 @@ function Visit:begin()
   return self.is_file and "files" or self:get_worker(self.is_safe)
 end
 
---- After a web server has handed the request back.
+--- Each pass has a ticket of its own, because it may go to a web server that knows the last one.
+function Visit:issue_ticket()
+  self.passes = self.passes + 1
+  ngx.var.ticket = ngx.var.request_id .. self.passes
+end
+
+--- After a request that may change something has got no answer. It keeps its worker for the repeat.
+---@param certified_name string of the web servers
+---@return boolean may_repeat
+function Visit:withdraw(certified_name)
+  local attempt = self.attempt
+  if not attempt or self.withdrawals == MOST_WITHDRAWALS or ngx.var.ticket == "" then return false end
+  if not tickets.withdraw(attempt, certified_name) then return false end
+  attempt:finish(symptoms.LEFT)
+  self.attempt, self.is_withdrawn, self.withdrawals = nil, true, self.withdrawals + 1
+  return true
+end
+
+--- After a web server has handed the request back, or it was withdrawn.
 ---@return Permit
 function Visit:resume()
+  if self.is_withdrawn then
+    self.is_withdrawn = false
+    return ngx.var.permit
+  end
   -- nginx has kept some headers of that answer.
   for name in pairs(ngx.resp.get_headers(0)) do ngx.header[name] = nil end
   if not ngx.var.upstream_status:find("204$") then
