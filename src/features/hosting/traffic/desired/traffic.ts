@@ -93,6 +93,29 @@ const pausePage = `${flagsFolder}/${flagNames.pause("$site")}`;
 /** Path of the link that lets somebody bypass the pause of a site. */
 export const passPath = (key: string): string => `/.nonet/pass/${key}`;
 
+const toWeb = `${toWebServers("$scheme", "$visitor_address")}
+  ${cloudflareHeader}
+  ${followVisitors}`;
+
+/**
+ * A page may call its own site and hang up at once, to begin work in the background. One plain server would have passed that
+ * request to PHP by then. So a request from a node is carried out even if nobody waits for its answer.
+ */
+const fromNodes = {
+  divert: `error_page 420 = @own;
+if ($own) {
+  return 420;
+}
+`,
+  location: `location @own {
+  ${applyLimits}
+  lua_check_client_abort off;
+  proxy_ignore_client_abort on;
+  ${toWeb}
+}
+`,
+};
+
 /**
  * Directives for each `server` block. The modification time of a pause page is the end of the pause, and so its
  * `Retry-After`. nginx writes a log with a variable name only if `root` exists.
@@ -113,11 +136,9 @@ location ~ "^${passPath("([0-9a-f]{32})").replace(".", "\\.")}$" {
   return 302 /;
 }
 location ${toWebLocation} {
-  ${toWebServers("$scheme", "$visitor_address")}
-  ${cloudflareHeader}
-  ${followVisitors}
+  ${fromNodes.divert.replaceAll("\n", "\n  ")}${toWeb}
 }
-${unansweredLocation}${cacheServer}`;
+${fromNodes.location}${unansweredLocation}${cacheServer}`;
 
 /** Directives for the `location` block. Nodes bypass pauses and throttles, because a deploy requests the site. */
 const trafficLocation = `set $forwarded_address $visitor_address;
@@ -140,10 +161,7 @@ if (-f ${pausePage}) {
 if (-f $pass_flag) {
   set $paused "";
 }
-if ($own) {
-  set $paused "";
-}
-error_page 419 =503 /.nonet/paused;
+${fromNodes.divert}error_page 419 =503 /.nonet/paused;
 if ($paused) {
   return 419;
 }
