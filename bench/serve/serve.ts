@@ -9,7 +9,7 @@ import { drawOverload } from "./overload-chart.ts";
 import { openHaproxy, openPlainNginx } from "./plain.ts";
 import { wordPressTheme } from "./sites.ts";
 import { measuredPages, measureSpeed } from "./speed.ts";
-import { measureOverload, measureSickServer, type OverloadLine } from "./trouble.ts";
+import { hiddenFaults, measureOverload, measureSickServer, plainFaults, type OverloadLine } from "./trouble.ts";
 
 const packages = [
   "wrk",
@@ -22,7 +22,7 @@ const packages = [
   "wordpress",
   `wordpress-theme-${wordPressTheme}`,
 ];
-const parts = [...measuredPages.map(({ name }) => name), "overload", "sick"];
+const parts = [...measuredPages.map(({ name }) => name), "overload", "sick", "relapse"];
 const fullRun = { rounds: 9, multiples: [0.5, 1, 2, 5], rushSeconds: 20, faultSeconds: 20 };
 const quickRun = { rounds: 1, multiples: [5], rushSeconds: 6, faultSeconds: 6 };
 
@@ -48,7 +48,9 @@ async function* measureParts(chosen: readonly string[], isQuick: boolean): Async
     if (!isQuick)
       await writeFile(join(repository, "bench/charts/overload.png"), await renderPng(drawOverload(lines, rushSeconds)));
   }
-  if (chosen.includes("sick")) yield* await measureSickServer(all, faultSeconds);
+  if (chosen.includes("sick")) yield* await measureSickServer(all, plainFaults, faultSeconds);
+  // Long enough for several ejections.
+  if (chosen.includes("relapse")) yield* await measureSickServer(all, hiddenFaults, 6 * faultSeconds);
 }
 
 /** Nonet's balancer and web servers beside plain nginx and HAProxy. @param selection names of parts, and `quick` */

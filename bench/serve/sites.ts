@@ -13,18 +13,23 @@ export const smallBody = "some text\n".repeat(1000);
 const script = `<?php
 if (isset($_GET['ms'])) usleep(1000 * $_GET['ms']);
 if (getenv('WEB_SERVER') === '${webNames.at(-1)}' && file_exists(__DIR__ . '/broken')) http_response_code(500);
+if (isset($_GET['ms']) && file_exists(__DIR__ . '/broken-' . getenv('WEB_SERVER'))) http_response_code(500);
 echo '${smallBody}';`;
 
-/** A folder with `style.css`, and an `index.php` that takes as long as `?ms=` says. */
+/** A folder with `style.css`, a `line.php` of one line, and an `index.php` that takes as long as `?ms=` says. */
 export function createSmallSite(): string {
   const folder = mkdtempSync(join(tmpdir(), "site-"));
   writeFileSync(join(folder, "index.php"), script);
+  writeFileSync(join(folder, "line.php"), "<?php echo 'one line';");
   writeFileSync(join(folder, "style.css"), smallBody);
   return folder;
 }
 
 /** From now on, its script fails on the last web server. */
 export const breakSmallSite = (folder: string): void => writeFileSync(join(folder, "broken"), "");
+
+/** The same, but not for the health check, which has no `?ms=`. */
+export const breakVisitedPage = (folder: string): void => writeFileSync(join(folder, `broken-${webNames.at(-1)}`), "");
 
 export const wordPressTheme = "twentytwentyone";
 

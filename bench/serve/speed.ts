@@ -22,6 +22,7 @@ export const measuredPages: readonly MeasuredPage[] = [
   { ...small, name: "file", path: "/style.css" },
   { ...small, name: "cached", path: "/products/tea", cache: true },
   { ...small, name: "php", path: "/products/tea" },
+  { ...small, name: "post", path: "/line.php", text: "one line", round: { ...small.round, form: "a=1" } },
   {
     name: "wordpress",
     path: "/hello-world/",
@@ -99,11 +100,17 @@ export async function measureSpeed(
   }
   for (const { url } of contenders) await runWrk(url + page.path, { ...page.round, seconds: 1 }, 0);
 
-  const results = contenders.map((contender) => ({ contender, rounds: [] as SpeedRound[] }));
+  const results = contenders.map((contender) => ({ contender, rounds: [] as SpeedRound[], ofGet: [] as number[] }));
   for (let round = 0; round < roundCount; round += 1)
-    for (const { contender, rounds } of results) rounds.push(await measureRound(contender, page));
+    for (const { contender, rounds, ofGet } of results) {
+      const measured = await measureRound(contender, page);
+      rounds.push(measured);
+      if (page.round.form === undefined) continue;
+      const byGet = await measureRound(contender, { ...page, round: { ...page.round, form: undefined } });
+      ofGet.push(roundTo(2, measured.perSecond / byGet.perSecond));
+    }
 
-  return results.map(({ contender, rounds }) => {
+  return results.map(({ contender, rounds, ofGet }) => {
     const findMedian = (figure: keyof SpeedRound) =>
       findPercentile(
         50,
@@ -118,6 +125,7 @@ export async function measureSpeed(
       per_s: Math.round(findMedian("perSecond")),
       of_plain: findPercentile(50, ratios),
       of_plain_range: [Math.min(...ratios), Math.max(...ratios)],
+      ...(ofGet.length > 0 && { of_get: findPercentile(50, ofGet) }),
       p99_ms: roundTo(1, findMedian("p99Ms")),
       balancer_cpu_us: Math.round(findMedian("balancerUs")),
       web_nginx_cpu_us: Math.round(findMedian("webUs")),

@@ -2,7 +2,7 @@ import { Agent } from "node:http";
 import { sendLoadFor, type Answer } from "../../test/harness/serving/load.ts";
 import { askContender, openContenders, phpWorkers, webNames, type Contender, type OpenContender } from "./contender.ts";
 import { findPercentile, roundTo } from "./figures.ts";
-import { breakSmallSite, createSmallSite, smallBody } from "./sites.ts";
+import { breakSmallSite, breakVisitedPage, createSmallSite, smallBody } from "./sites.ts";
 
 // These pages sleep and need little CPU time, so all contenders are measured at the same moment.
 // Visitors use no TLS, because Node could not compute their handshakes in time.
@@ -65,18 +65,24 @@ export async function measureOverload(
   return await Promise.all(contenders.map((contender) => rush(contender, multiple * capacity, seconds)));
 }
 
-const faults: Readonly<Record<string, (contender: Contender, folder: string) => void>> = {
+type Faults = Readonly<Record<string, (contender: Contender, folder: string) => void>>;
+
+export const plainFaults: Faults = {
   "PHP stopped": (contender) => contender.freezePhp(),
   "status 500": (_, folder) => breakSmallSite(folder),
+};
+
+export const hiddenFaults: Faults = {
+  "a fault that no health check shows": (_, folder) => breakVisitedPage(folder),
 };
 
 /** A load that one web server can carry alone. */
 const sendUsualLoad = (contender: Contender, seconds: number) => sendVisitors(contender, seconds, 40, 50);
 
-async function sicken(contender: Contender, folder: string, fault: string, seconds: number): Promise<object> {
+async function sicken(contender: Contender, fault: string, begin: () => void, seconds: number): Promise<object> {
   const before = await sendUsualLoad(contender, 2);
   if (!before.every(isServed)) throw new Error(`${contender.name} failed requests before the fault “${fault}”.`);
-  faults[fault]?.(contender, folder);
+  begin();
   const faultAt = performance.now();
   const answers = await sendUsualLoad(contender, seconds);
   return {
@@ -89,7 +95,11 @@ async function sicken(contender: Contender, folder: string, fault: string, secon
 }
 
 /** How many visitors are served once one of two web servers has a fault. */
-export async function measureSickServer(openers: readonly OpenContender[], seconds: number): Promise<object[]> {
+export async function measureSickServer(
+  openers: readonly OpenContender[],
+  faults: Faults,
+  seconds: number,
+): Promise<object[]> {
   await using owner = new AsyncDisposableStack();
   const cases = [];
   for (const fault of Object.keys(faults)) {
@@ -98,5 +108,9 @@ export async function measureSickServer(openers: readonly OpenContender[], secon
       cases.push({ fault, folder, contender: owner.use(await open({ folder })) });
     }
   }
-  return await Promise.all(cases.map(({ contender, folder, fault }) => sicken(contender, folder, fault, seconds)));
+  return await Promise.all(
+    cases.map(({ contender, folder, fault }) =>
+      sicken(contender, fault, () => faults[fault]?.(contender, folder), seconds),
+    ),
+  );
 }

@@ -17,12 +17,17 @@ const besideBalancer = ["taskset", "--cpu-list", "0"];
 export interface WrkLoad {
   readonly connections: number;
   readonly seconds: number;
+  /** Makes each request a `POST` with this body. */
+  readonly form?: string | undefined;
 }
 
 /** Asks for a page as fast as it comes. Throws if a request fails, or fewer bytes come than the pages have. */
-export async function runWrk(url: string, { connections, seconds }: WrkLoad, pageBytes: number) {
+export async function runWrk(url: string, { connections, seconds, form }: WrkLoad, pageBytes: number) {
   const file = join(tmpdir(), "wrk.lua");
-  writeFileSync(file, script);
+  const post = `wrk.method, wrk.body = "POST", ${JSON.stringify(form)}
+wrk.headers["Content-Type"] = "application/x-www-form-urlencoded"
+`;
+  writeFileSync(file, (form === undefined ? "" : post) + script);
   const headers = Object.entries(visitorHeaders).flatMap((header) => ["--header", header.join(": ")]);
   const options = [
     "--threads=1",
