@@ -38,7 +38,8 @@ if (values["sessions-and-services"] === true) known = sessionAndServiceFaults;
 const faults = known.filter(({ name }) => named.length === 0 || named.includes(name));
 if (faults.length < named.length) throw new Error(`The faults are ${known.map(({ name }) => name).join(", ")}.`);
 const perSecond = 40;
-const seconds = { before: 5, toNotice: 10, counted: 25 };
+/** The count ends before the first ejection does. `bench serve relapse` measures what the returns cost. */
+const seconds = { before: 5, toNotice: 10, counted: 20 };
 const totalSeconds = seconds.before + seconds.toNotice + seconds.counted;
 
 const names = ["neighbour", ...faults.map(({ name }) => name)];
