@@ -1,3 +1,4 @@
+import { allFollowed } from "../features/hosting/sites/ops/facts/unfollowed-lines.ts";
 import { readState } from "./changes.ts";
 import { type DesiredItem } from "../core/cluster/operation.ts";
 import { livenessPath } from "../cluster/nginx/desired/nginx.ts";
@@ -142,6 +143,7 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "database answer": () => true,
   "skipped jobs": () => [],
   "asset problem": () => "",
+  "unfollowed lines": () => allFollowed,
   "repository ref": ({ cluster }, _node, ref) => cluster.blueprint.sites.some(({ source }) => source?.ref === ref),
   "site releases": (simulated, _node, query) => releasesOf(simulated, String(query)),
   "served releases": (simulated) =>

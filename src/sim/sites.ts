@@ -85,7 +85,12 @@ export const listFilledDatabases = (simulated: SimulatedCluster, site: string): 
     database === "0" ? [] : `${siteDatabase({ name: site })}_${database}`,
   );
 
-/** What an archive holds: one whose name has `damaged` nothing, one with `two` two dumps, one with `account` the sites of two domains. */
+const productRule = { file: ".htaccess", line: 2, text: "RewriteRule ^product/([0-9]+)$ product.php?id=$1" };
+
+/**
+ * What an archive holds: one whose name has `damaged` nothing, one with `two` two dumps, one with `account` the sites of two domains,
+ * one with `htaccess` a rule that needs Apache.
+ */
 export function readArchive({ source, choice }: Pick<ArchiveRequest, "source" | "choice">): InspectionProgress {
   if (source.includes("damaged"))
     return { state: "failed", why: `${source} is damaged, or not all of it has arrived.` };
@@ -102,6 +107,7 @@ export function readArchive({ source, choice }: Pick<ArchiveRequest, "source" | 
       ...(source.includes("two") && choice.database === undefined ? [dumps] : []),
     ],
     domain: source.includes("moved") ? "old.example.org" : null,
+    unfollowed: source.includes("htaccess") ? { count: 1, lines: [productRule] } : null,
     free: 1_000_000,
     now: { tables: 12, rows: { posts: 1 } },
   };

@@ -3,10 +3,11 @@
 //   php close_folders.php FOLDER      prints what it closed, and pages that moved
 // FOLDER is that of a site, or what visitors see of it. A closed folder loses its rights for all but its owner, so nobody gets what comes there later, while
 // PHP, which runs as the owner, keeps it. For each closed path and each page that moved, nginx finds a file in FOLDER/.nonet.
+// The lines that nginx does not follow are listed there too, for `/site status`.
 // An import does this before the first visitor, and cron again, because people and plugins bring such files later, too.
 
 require __DIR__ . '/find_pages.php';
-require __DIR__ . '/read_htaccess.php';
+require __DIR__ . '/list_unfollowed.php';
 
 /** Files below a folder, by their paths there. */
 function list_marks(string $folder): array {
@@ -29,6 +30,8 @@ foreach ($rules['redirects'] as $redirect) {
   // nginx looks for what is below a folder of the first two levels only.
   if ($redirect['below']) $marks['moved' . (substr_count($from, '/') <= 2 ? "$from=all" : "$from/=")] ??= $text;
 }
+$unfollowed = list_unfollowed($folder, $rules);
+if ($unfollowed['count'] > 0) $marks['unfollowed'] = json_encode($unfollowed, JSON_INVALID_UTF8_SUBSTITUTE);
 
 $known = list_marks("$folder/.nonet");
 foreach (array_diff($known, array_keys($marks)) as $mark) {

@@ -1,8 +1,7 @@
 #!/bin/sh
 # Written by Nonet. Prints a site with its database as one archive, or the database alone:
 #   pack_site [database]
-#   pack_site export PAGES [LINE...]   the same for any other host. PAGES is the folder that visitors see, and the lines tell what else
-#                                      the site has here.
+#   pack_site export ARGUMENT...   the same for any other host; prepare_export.php explains the arguments
 # Run by `in_site` where the code of the site lies.
 set -eu
 umask 077

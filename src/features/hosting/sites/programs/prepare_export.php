@@ -1,8 +1,9 @@
 <?php
 // Written by Nonet. Writes what a site needs to come up at any other host, in the folder of the site:
-//   php prepare_export.php WORK PAGES [LINE...]
+//   php prepare_export.php WORK [--no-fallback] PAGES [LINE...]
 // leaves in WORK the text READ-ME.txt, and below WORK/site each file that is another one there. WORK has the dump already. PAGES is the
-// folder that visitors see, or has that below it, and the lines tell what else the site has here.
+// folder that visitors see, or has that below it, and the lines tell what else the site has here. With --no-fallback, only
+// the site's own .htaccess says where an address leads that is no file.
 require __DIR__ . '/find_pages.php';
 require __DIR__ . '/read_settings.php';
 require __DIR__ . '/adapt_wordpress.php';
@@ -52,10 +53,10 @@ function free_settings(): array {
 }
 
 /** What Apache does for the site at another host, as nginx does here. */
-function write_rules(string $pages, string $variables): string {
+function write_rules(string $pages, string $variables, bool $has_fallback): string {
   $own = preg_replace('~^# BEGIN Nonet$.*?^# END Nonet\R~ms', '', (string) @file_get_contents("$pages/.htaccess"));
   $leads = preg_match('~^\s*(?:FallbackResource|RewriteRule\s.*index\.php)~mi', $own) === 1;
-  $addresses = $leads ? '' : "<IfModule mod_rewrite.c>\nRewriteEngine On\n" . ADDRESSES[is_file("$pages/index.php") ? 'php' : 'static'] . "</IfModule>\n";
+  $addresses = $leads || !$has_fallback ? '' : "<IfModule mod_rewrite.c>\nRewriteEngine On\n" . ADDRESSES[is_file("$pages/index.php") ? 'php' : 'static'] . "</IfModule>\n";
   return rtrim($own) . "\n# BEGIN Nonet\n$variables" . RULES . "$addresses# END Nonet\n";
 }
 
@@ -89,12 +90,14 @@ function explain(string $pages, string $dump, string $settings, array $besides):
   return implode("\n", array_map(fn($at, $step) => $at + 1 . ". $step", array_keys($steps), $steps)) . "\n";
 }
 
+$has_fallback = $argv[2] !== '--no-fallback';
+if (!$has_fallback) array_splice($argv, 2, 1);
 $work = $argv[1];
 $pages = preg_replace('~^\./~', '', find_pages($argv[2]));
 foreach (GIVEN as $name => $value) putenv("$name=$value");
 $settings = free_settings();
 $rules = $pages === '.' ? '.htaccess' : "$pages/.htaccess";
-$files = $settings + [$rules => write_rules($pages, $settings === [] ? list_variables("SetEnv %s \"%s\"\n") : '')];
+$files = $settings + [$rules => write_rules($pages, $settings === [] ? list_variables("SetEnv %s \"%s\"\n") : '', $has_fallback)];
 foreach ($files as $path => $text) {
   @mkdir(dirname("$work/site/$path"), 0755, true);
   file_put_contents("$work/site/$path", $text);

@@ -8,10 +8,10 @@ const OPEN_TO_ALL = ['folder' => ['host' => true, 'require' => true, 'any' => fa
  *   closed     paths that no visitor gets, `.` for all; a folder stands for all in it, also for what comes there later
  *              (for somebody who has all passwords and comes from the right address, if `$isGuest` is false)
  *   redirects  ['from' => '/old', 'to' => '/new', 'status' => 301, 'below' => whether `/old/a` leads to `/new/a`]
- *   others     lines with redirects that only Apache can follow
+ *   folders    the folders that have a file .htaccess; the empty path is the top one
  */
 function read_htaccess(string $tree, bool $isGuest = true): array {
-  $found = ['closed' => [], 'redirects' => [], 'others' => []];
+  $found = ['closed' => [], 'redirects' => [], 'folders' => []];
   $found['closed'] = list_closed($tree, '', OPEN_TO_ALL, $found, $isGuest);
   return $found;
 }
@@ -19,9 +19,10 @@ function read_htaccess(string $tree, bool $isGuest = true): array {
 /** Paths below a folder that are closed, by the rules of those above and its own. */
 function list_closed(string $tree, string $below, array $rules, array &$found, bool $isGuest): array {
   [$rules, $own] = add_rules($tree, $below, $rules, $isGuest);
-  foreach (['redirects', 'others'] as $kind) $found[$kind] = [...$found[$kind], ...$own[$kind]];
+  array_push($found['redirects'], ...$own['redirects']);
   [$closed, $is_all] = [[], true];
   $names = @scandir("$tree/$below") ?: [];
+  if (in_array('.htaccess', $names, true)) $found['folders'][] = $below;
   $folders = list_subfolders("$tree/$below");
   foreach ($names as $name) {
     // No visitor gets hidden files anyway.
@@ -48,7 +49,7 @@ function list_subfolders(string $folder): array {
 /** The rules for a folder, which are those of the one above and its own; and what else its file .htaccess says. */
 function add_rules(string $tree, string $below, array $rules, bool $isGuest): array {
   $file = "$tree/$below/.htaccess";
-  if (!is_file($file) || is_link($file)) return [$rules, ['redirects' => [], 'others' => []]];
+  if (!is_file($file) || is_link($file)) return [$rules, ['redirects' => []]];
   $own = parse_htaccess((string) @file_get_contents($file), $below === '' ? '/' : "/$below/", $isGuest);
   return [[
     'folder' => $own['sections'][0] + $rules['folder'],
@@ -120,11 +121,28 @@ function applies_here(string $tag, string $words): bool {
   }
 }
 
-/** Reads one file, that of the folder with this address. Its first section is for the whole folder, each other one for names. */
+/**
+ * The lines of a file without comments. A backslash at the end of one joins it with the next.
+ * @return array<int, string> by the number of the line where each begins
+ */
+function split_htaccess(string $text): array {
+  [$lines, $begun] = [[], null];
+  foreach (preg_split('~\r\n?|\n~', preg_replace('~^\xEF\xBB\xBF~', '', $text)) as $index => $line) {
+    $number = $begun ?? $index + 1;
+    $begun = str_ends_with($line, '\\') ? $number : null;
+    $lines[$number] = ($lines[$number] ?? '') . ($begun === null ? $line : substr($line, 0, -1) . ' ');
+  }
+  return array_filter(array_map(trim(...), $lines), fn(string $line): bool => $line !== '' && $line[0] !== '#');
+}
+
+/**
+ * Reads one file, that of the folder with this address. Its first section is for the whole folder, each other one for names.
+ * `directives` has what each line says, the sections around it, and the rule of `paths` or `redirects` that was made of it.
+ */
 function parse_htaccess(string $text, string $address, bool $isGuest = true): array {
-  $read = ['sections' => [[]], 'paths' => [], 'redirects' => [], 'others' => [], 'has_rewrites' => false];
-  // Sections that are open: tag, whether its lines count, the section that they belong to, results of `Require` in it.
-  $open = [['', true, 0, []]];
+  $read = ['sections' => [[]], 'paths' => [], 'redirects' => [], 'directives' => [], 'has_rewrites' => false];
+  // Sections that are open: tag, whether its lines count, the section that they belong to, results of `Require` in it, its arguments.
+  $open = [['', true, 0, [], '']];
   $conditions = [];
   $finish = function (array $ended) use (&$read, &$open) {
     [$tag, , $section, $results] = $ended;
@@ -133,27 +151,27 @@ function parse_htaccess(string $text, string $address, bool $isGuest = true): ar
     if ($tag === '' || str_starts_with($tag, 'files')) $read['sections'][$section]['require'] = $result;
     else $open[array_key_last($open)][3][] = $result;
   };
-  foreach (preg_split('~\R~', preg_replace(['~^\xEF\xBB\xBF~', '~\\\\\R~'], ['', ' '], $text)) as $line) {
-    $line = trim($line);
-    if ($line === '' || $line[0] === '#') continue;
+  foreach (split_htaccess($text) as $number => $line) {
     [, $is_counted, $section] = $open[array_key_last($open)];
     if (str_starts_with($line, '</')) {
       if (count($open) > 1) $finish(array_pop($open));
     } elseif (preg_match('~^<(\w+)\s*(.*?)\s*>$~', $line, $part)) {
       $tag = strtolower($part[1]);
-      if ($is_counted && in_array($tag, ['if', 'elseif', 'else'], true)) $read['others'][] = $line;
       if ($is_counted && preg_match('~^files(match)?$~', $tag) && preg_match('~^(\~\s*)?(?|"(.*)"|\'(.*)\'|(.*))$~', $part[2], $name)) {
         $section = count($read['sections']);
         $read['sections'][] = ['pattern' => $tag === 'filesmatch' || $name[1] !== '' ? $name[2] : write_pattern($name[2])];
       }
-      $open[] = [$tag, $is_counted && applies_here($tag, $part[2] . ' '), $section, []];
-    } elseif ($is_counted) {
+      $open[] = [$tag, $is_counted && applies_here($tag, $part[2] . ' '), $section, [], $part[2]];
+    } else {
       preg_match_all('~"((?:[^"\\\\]|\\\\.)*)"|\'([^\']*)\'|(\S+)~', $line, $found, PREG_SET_ORDER);
       $words = array_map(fn($word) => str_replace('\"', '"', $word[3] ?? $word[2] ?? $word[1]), $found);
-      $name = strtolower(array_shift($words));
+      $name = strtolower(array_shift($words) ?? '');
+      $within = array_map(fn(array $one): array => [$one[0], $one[4]], array_slice($open, 1));
+      $read['directives'][$number] = ['text' => $line, 'name' => $name, 'words' => $words, 'within' => $within];
+      if (!$is_counted) continue;
       if ($name === 'require') $open[array_key_last($open)][3][] = read_require($words, $isGuest);
       elseif (in_array($name, ['order', 'allow', 'deny', 'satisfy'], true)) read_host_rule($read['sections'][$section], $name, strtolower(implode(' ', $words)), $isGuest);
-      elseif (preg_match('~^(redirect|rewriterule)~', $name)) read_redirect($read, $name, $words, $address, $conditions, $line);
+      elseif (preg_match('~^(redirect|rewriterule)~', $name)) read_redirect($read, $name, $words, $address, $conditions, $number);
       $read['has_rewrites'] = $read['has_rewrites'] || str_starts_with($name, 'rewrite');
       $conditions = $name === 'rewritecond' ? [...$conditions, $words] : [];
     }
@@ -194,7 +212,7 @@ function find_moved_folder(string $from, string $to, string $address): ?array {
 }
 
 /** Reads a line that sends visitors elsewhere, or away. */
-function read_redirect(array &$read, string $name, array $words, string $address, array $conditions, string $line): void {
+function read_redirect(array &$read, string $name, array $words, string $address, array $conditions, int $number): void {
   $statuses = ['permanent' => 301, 'temp' => 302, 'seeother' => 303, 'gone' => 410];
   if ($name === 'rewriterule') {
     [$from, $to, $flags] = $words + ['', '', ''];
@@ -208,12 +226,10 @@ function read_redirect(array &$read, string $name, array $words, string $address
       if (count($about_paths) < count($asked)) return;
       $patterns = array_map(fn($words) => (str_contains($words[2] ?? '', 'NC') ? '(?i)' : '') . ($words[1] ?? ''), $about_paths);
       $is_simple = preg_grep('~^(?:\(\?i\))?[!-]~', $patterns) === [] && preg_grep('~\bOR\b~', array_column($asked, 2)) === [];
-      if ($is_simple) $read['paths'][] = [$address, $from, $patterns];
-      else $read['others'][] = $line;
+      if ($is_simple) $read['paths'][] = $read['directives'][$number]['path'] = [$address, $from, $patterns];
       return;
     }
     if (!preg_match('~\b(?:R|redirect)\b(?:=(\w+))?~', $flags, $status)) return;
-    // Such rules lead to https:// or to the main domain, as the balancers do.
     if (preg_match('~%\{(?:HTTP_HOST|REQUEST_URI|SERVER_NAME)\}~', $to)) return;
     $status = $status[1] ?? '302';
     // `^old-menu/?$` is the address of one page.
@@ -226,7 +242,7 @@ function read_redirect(array &$read, string $name, array $words, string $address
     $status = ['redirectpermanent' => '301', 'redirecttemp' => '302'][$name] ?? (preg_match('~^(?:\d{3}|permanent|temp|seeother|gone)$~i', $words[0] ?? '') ? array_shift($words) : '302');
     [$from, $to] = $words + ['', ''];
     if ($name === 'redirectmatch' && $to === '' && in_array($status, ['403', '404'], true)) {
-      $read['paths'][] = ['', $from, []];
+      $read['paths'][] = $read['directives'][$number]['path'] = ['', $from, []];
       return;
     }
     $is_plain = $name !== 'redirectmatch' && strlen($from) > 1 && $from[0] === '/';
@@ -235,6 +251,7 @@ function read_redirect(array &$read, string $name, array $words, string $address
   if ($folder !== null) [$from, $to, $is_plain] = [...$folder, true];
   $status = $statuses[strtolower($status)] ?? (int) $status;
   if ($is_plain && ($status === 410 || ($status > 300 && $status < 400 && $to !== ''))) {
-    $read['redirects'][] = ['from' => $from, 'to' => $to, 'status' => $status, 'below' => $name !== 'rewriterule' || $folder !== null];
-  } else $read['others'][] = $line;
+    $redirect = ['from' => $from, 'to' => $to, 'status' => $status, 'below' => $name !== 'rewriterule' || $folder !== null];
+    $read['redirects'][] = $read['directives'][$number]['redirect'] = $redirect;
+  }
 }

@@ -172,7 +172,7 @@ describe.runIf(["php", "python3"].every(present))("an archive", () => {
       "The WordPress in blog has a database of its own, web13: import it as a site of its own.",
     ]);
     const closed = { "index.php": "<?php", ".htaccess": "AuthType Basic\nRequire valid-user" };
-    expect(look(pack(closed)).notes).toEqual([expect.stringContaining("opened it: the whole site")]);
+    expect(look(pack(closed)).guarded).toContain("opened it: the whole site");
     const above = { "index.php": "<?php require dirname(__DIR__) . '/lib/start.php';" };
     expect(look(pack(above)).notes).toEqual([expect.stringContaining("reads lib from the folder above")]);
   });
@@ -181,9 +181,16 @@ describe.runIf(["php", "python3"].every(present))("an archive", () => {
     const login =
       '<Files wp-login.php>\nAuthType Basic\nRequire valid-user\n</Files>\n<Files "*.ini">\nDeny from all\n</Files>';
     const site = { ...wordpress("site"), "site/wp-login.php": "<?php", "site/a.ini": "", "site/.htaccess": login };
-    expect(look(pack(site)).notes).toEqual([expect.stringMatching(/only a password .* opened it: wp-login\.php\. /)]);
+    expect(look(pack(site)).guarded).toMatch(/only a password .* opened it: wp-login\.php\. /);
     const all = { "a/index.php": "<?php", "a/.htaccess": "Order deny,allow\nDeny from all\nAllow from 192.0.2.1" };
-    expect(look(pack(all)).notes).toEqual([expect.stringContaining("opened it: the whole site.")]);
+    expect(look(pack(all)).guarded).toContain("opened it: the whole site.");
+  });
+
+  test("names the lines of .htaccess that need Apache, unless the site keeps the code of its repository", () => {
+    const text = "RewriteRule ^product/([0-9]+)$ product.php?id=$1";
+    const archive = pack({ "www/index.php": "<?php", "www/.htaccess": `RewriteEngine On\n${text}` });
+    expect(look(archive).unfollowed).toEqual({ count: 1, lines: [{ file: ".htaccess", line: 2, text }] });
+    expect(look(archive, { shared: ["uploads"] }).unfollowed).toBeNull();
   });
 
   test("has the dump that somebody wants, wherever it lies", () => {

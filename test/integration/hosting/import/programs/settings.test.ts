@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
 import { cleanUp, look, put } from "./look.ts";
 import { zip, type Entries } from "./packed.ts";
-import { whole } from "./programs.ts";
+import { programs, whole } from "./programs.ts";
 
 const bring = (entries: Entries) => look(put("old.zip", zip({ "index.php": "<?php", ...entries })));
 const env = { DB_HOST: "db", DB_DATABASE: "site_shop", DB_USERNAME: "user", DB_PASSWORD: "secret" };
@@ -21,6 +21,15 @@ const load = (file: string, show: string) =>
 
 describe.runIf(present("php"))("the settings of", () => {
   afterAll(cleanUp);
+
+  test("an export leave no variable of the cluster in .htaccess, where Apache would prefer it", () => {
+    const { from, site } = bring({ ".htaccess": 'SetEnv DB_HOST "localhost"\nSetEnv MODE live\nSetEnv SITE_SECRET a' });
+    const adapt = `require "$argv[1]/adapt_site.php"; adapt_site($argv[2], json_decode($argv[3], true));`;
+    // As a part of a site, it is not run to find its database.
+    const found = JSON.stringify({ site: { ...site, into: "." }, database: null });
+    execFileSync("php", ["-r", adapt, programs, from, found], { env: { ...process.env, ...env } });
+    expect(readFileSync(join(from, ".htaccess"), "utf8")).toBe("SetEnv MODE live\n");
+  });
 
   test.each<[string, string, string, string]>([
     [

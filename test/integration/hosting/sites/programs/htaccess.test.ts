@@ -1,9 +1,10 @@
 // @module-tag ci
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { installedPrograms } from "../../../../harness/nodes/installed-programs.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 
 const programs = join(import.meta.dirname, "../../../../../src/features/hosting/sites/programs");
@@ -69,7 +70,7 @@ test.runIf(present("php")).each<[string, Record<string, string>, string[]]>([
   expect(readRules({ ...page, ...rules })).toMatchObject({ closed });
 });
 
-test.runIf(present("php"))("redirects of an old site, and those that only Apache can follow", () => {
+test.runIf(present("php"))("redirects of an old site are read as far as they are plain", () => {
   const rules = `RewriteCond %{HTTPS} off
 RewriteRule ^(.*)$ https://%{HTTP_HOST}%{REQUEST_URI} [L,R=301]
 RewriteRule ^old\\.html$ /new [R=301,L]
@@ -92,6 +93,21 @@ Require all denied
       { from: "/über uns", to: "https://example.org/about", status: 301, below: true },
       { from: "/menu", to: "/food", status: 302, below: true },
     ],
-    others: [String.raw`RewriteRule ^p/(\d+)$ /page?id=$1 [R=301,L]`, '<If "%{REQUEST_URI} =~ m#^/intern#">'],
+    folders: [""],
   });
+});
+
+test.runIf(present("php")).each([
+  [[], true],
+  [["--no-fallback"], false],
+])("an export with the options %j leads other addresses to index.php: %s", (options, hasFallback) => {
+  const folder = mkdtempSync(join(tmpdir(), "htaccess-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "index.php"), "");
+  spawnSync("php", [join(installedPrograms, "prepare_export.php"), "work", ...options, "."], { cwd: folder });
+  const rules = readFileSync(join(folder, "work/site/.htaccess"), "utf8");
+  expect([rules.includes("Require all denied"), rules.includes("RewriteRule . index.php")]).toEqual([
+    true,
+    hasFallback,
+  ]);
 });

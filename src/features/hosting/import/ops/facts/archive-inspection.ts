@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
+import { UnfollowedLines } from "../../../sites/ops/facts/unfollowed-lines.ts";
 import { siteDisk, locateSiteProgram } from "../../../sites/ops/site-folders.ts";
 
 /** Row counts by table name without its prefix, such as `posts`. */
@@ -55,6 +56,10 @@ export const ArchiveInspection = z.object({
   account: ArchiveAccount.nullish(),
   /** Former domain of the site, if its data names one. */
   domain: z.string().nullable().default(null),
+  /** What nginx does not follow of its `.htaccess` files; missing if none of them counts, or with the programs of an earlier version. */
+  unfollowed: UnfollowedLines.nullish(),
+  /** A sentence about the paths that need a password or certain addresses, and that nginx closes to everybody. */
+  guarded: z.string().nullish(),
   /** Remarks for the user, as sentences. */
   notes: z.array(z.string()).default([]),
   /** Reason why the archive cannot be imported. */

@@ -3,7 +3,7 @@
 require_once __DIR__ . '/list_names.php';
 require_once __DIR__ . '/find_sites.php';
 require_once __DIR__ . '/find_dumps.php';
-require_once __DIR__ . '/read_htaccess.php';
+require_once __DIR__ . '/list_unfollowed.php';
 require_once __DIR__ . '/read_settings.php';
 require_once __DIR__ . '/plan_layout.php';
 require_once __DIR__ . '/account_for_entries.php';
@@ -21,7 +21,7 @@ function look_at_tree(Ledger $ledger, array $choice): array {
   if (isset($choice['database'])) $choice['database'] = extract_chosen_dump($ledger, $choice['database']);
   $result = [
     ...['site' => null, 'database' => null, 'choices' => [], 'leftOut' => [], 'domain' => null],
-    ...['redirects' => [], 'closed' => [], 'notes' => [], 'refusal' => null],
+    ...['redirects' => [], 'closed' => [], 'unfollowed' => null, 'guarded' => null, 'notes' => [], 'refusal' => null],
     'account' => null,
     'fates' => [],
     'layout' => null,
@@ -57,15 +57,17 @@ function look_at_tree(Ledger $ledger, array $choice): array {
   $result['account'] = sum_up_fates($result['fates']) + ['notLoaded' => list_unloaded($ledger, $result, $dump)];
   if ($site !== null) {
     $result['site'] = describe_site($site, $layout, $result['account']['placed']) + ['settings' => $settings_file];
-    ['closed' => $result['closed'], 'redirects' => $result['redirects'], 'others' => $others] = read_htaccess("$tree/$site[path]/$site[documentRoot]");
+    $pages = "$tree/$site[path]/$site[documentRoot]";
+    ['closed' => $result['closed'], 'redirects' => $result['redirects']] = $rules = read_htaccess($pages);
+    // A site with a repository keeps its own code, and with it its own rules.
+    if (!isset($choice['shared'])) $result['unfollowed'] = list_unfollowed($pages, $rules, true, $site['into'] === '.' ? '' : (string) $site['into']);
     array_push($result['notes'], ...$layout->notes, ...describe_lacks($tree, $site, $layout, $settings['database']));
     $downloads = describe_refused_downloads($tree, join_path($site['path'], $site['documentRoot']));
     if ($downloads !== null && $dump === null) $result['notes'][] = $downloads;
     $result['inner'] = $dump === null ? describe_inner_dump($tree, $site['path'], $result['leftOut'], $settings['prefix']) : null;
     if ($result['inner'] !== null) $result['notes'][] = $result['inner'];
-    foreach ($others as $line) $result['notes'][] = "This line of .htaccess is not followed here: $line";
-    $guarded = array_diff($result['closed'], read_htaccess("$tree/$site[path]/$site[documentRoot]", false)['closed']);
-    if ($guarded !== []) $result['notes'][] = describe_guarded(array_values($guarded));
+    $guarded = array_diff($result['closed'], read_htaccess($pages, false)['closed']);
+    if ($guarded !== []) $result['guarded'] = describe_guarded(array_values($guarded));
   }
   if ($dump !== null) {
     $result['database'] = [
@@ -104,7 +106,7 @@ function find_address(array $addresses, ?string $pages): ?string {
   return $found[1] . ($pages !== null && is_dir($pages . $found[2]) ? '' : $found[2]);
 }
 
-/** What some people could open at the old host, and nobody can here. */
+/** What some people could open at the old host, and nobody can with nginx alone. */
 function describe_guarded(array $paths): string {
   $more = count($paths) > 5 ? ' and ' . count($paths) - 5 . ' more' : '';
   $names = $paths === ['.'] ? 'the whole site' : implode(', ', array_slice($paths, 0, 5)) . $more;

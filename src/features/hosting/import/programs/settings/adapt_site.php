@@ -35,8 +35,14 @@ function adapt_site(string $taken, array $look, bool $has_code = true): array {
   $verdict = $is_whole ? check_database($taken, $origin, $changes) : [];
   // Closed before the first visitor comes.
   $pages = "$taken/{$look['site']['documentRoot']}";
+  if ($has_code) $changes->rewrite(preg_replace('~/\.$~', '', $pages) . '/.htaccess', drop_site_variables(...));
   if (is_dir($pages)) run([PHP_BINARY, __DIR__ . '/close_folders.php', $pages]);
   return $has_code ? [...$changes->describe(), ...$verdict] : [];
+}
+
+/** With Apache, the values that an export or the old host has left in .htaccess would hide those of the cluster. */
+function drop_site_variables(string $rules): ?string {
+  return preg_replace('~^\h*SetEnv\h+(?:DB_(?:HOST|DATABASE|USERNAME|PASSWORD)|SITE_SECRET)\h.*\n?~mi', '', $rules);
 }
 
 /** A copy of the files of before may name the database of before. Prints sentences for the card. */
