@@ -20,10 +20,12 @@ import {
   findPages,
   folderMaps,
   followRules,
+  listSharedPaths,
   skipAccessCheck,
   skipFileTests,
   passToPhp,
 } from "../features/hosting/sites/desired/page-locations.ts";
+import { describeApachePages, renderApacheUpstreams } from "../features/hosting/sites/desired/apache-locations.ts";
 import { singleSiteSocket, siteSocket } from "../features/hosting/sites/desired/php-fpm.ts";
 import {
   expiredPreviewDirectives,
@@ -86,6 +88,8 @@ interface Server {
   readonly socket: string | null;
   /** The socket of the PHP-FPM pool that evaluates the redirects in the site's .htaccess files. */
   readonly rules?: string;
+  /** The site, if its Apache gets the requests. It then has no `rules`. */
+  readonly apache?: HostedSite;
   /**
    * For a site whose code is uploaded and not deployed from a repository: the marker file that exists during an upload.
    */
@@ -103,12 +107,14 @@ interface Server {
 
 const forBalancers = `    listen 80;\n    listen 443 ssl;\n    listen ${lastResortPort} ssl;\n${noteTicket}`;
 
-/** The nginx `server` block of a site: it serves static files, and passes other requests to PHP. */
-function siteServer({ domains, head, root, socket, rules, ...more }: Server): string {
+/** The nginx `server` block of a site: it serves static files and passes other requests to PHP, or passes all to Apache. */
+function siteServer({ domains, head, root, socket, rules, apache, ...more }: Server): string {
   const { stored = [], uploads = [], mark = null, versioned } = more;
   const isHosted = versioned !== undefined;
   const directives = (isHosted ? versionDatabase : "") + requireWorker;
   const php = socket === null ? null : { socket, directives, isHosted };
+  const beforeFileTests = rules === undefined ? (mark === null ? "" : '    set $pages "";\n') : skipFileTests(mark);
+  const pages = apache === undefined ? describePages(php, uploads) : describeApachePages(apache, php, uploads);
   return `  server {
 ${head}    server_name ${domains.join(" ")};
     root ${root}${mark === null ? "" : "$pages"};
@@ -117,30 +123,16 @@ ${head}    server_name ${domains.join(" ")};
     disable_symlinks if_not_owner from=$document_root;
     # Balancers come by TLS, visitors may not.
     absolute_redirect off;
-${cacheHintHeaders}${handBackHeader}${mark === null ? "" : skipAccessCheck}${php === null ? "" : renderHandOver(php, stored) + renderWorkerLocation(php.socket)}${rules === undefined ? "" : skipFileTests(mark)}${mark === null ? "" : findPages(root)}${versioned === undefined ? "" : expiredPreviewDirectives}    # Without its files there is nothing to serve; the balancer asks the next server then.
+${cacheHintHeaders}${handBackHeader}${mark === null || rules === undefined ? "" : skipAccessCheck}${php === null ? "" : renderHandOver(php, stored) + renderWorkerLocation(php.socket)}${beforeFileTests}${mark === null ? "" : findPages(root)}${versioned === undefined ? "" : expiredPreviewDirectives}    # Without its files there is nothing to serve; the balancer asks the next server then.
     if (!-d $document_root) {
       return 502;
     }
-${versioned ?? ""}${rules === undefined ? "" : followRules(rules, mark)}${stored.map((path) => `    location ^~ ${path} {\n      ${toStorage}\n    }\n`).join("")}${describePages(php, uploads)}  }
+${versioned ?? ""}${rules === undefined ? "" : followRules(rules, mark)}${stored.map((path) => `    location ^~ ${path} {\n      ${toStorage}\n    }\n`).join("")}${pages}  }
 `;
 }
 
 /** Whether a site has its files on the storage, and not on the own disk of each web server. */
 const isStored = ({ source }: HostedSite): boolean => source === undefined;
-
-/**
- * The URL paths of a site's shared folders. For a folder outside the document root, the first part of its path is used,
- * because frameworks link to it under that name.
- */
-function addressShared(site: HostedSite): string[] {
-  const { documentRoot, shared } = completeSite(site);
-  const addresses = shared.map((folder) => {
-    if (documentRoot === ".") return folder;
-    const below = folder.replace(`${documentRoot}/`, "");
-    return below === folder ? folder.split("/", 1).join("") : below;
-  });
-  return [...new Set(addresses)];
-}
 
 /** Describes the nginx `server` block of a hosted site, apart from its `listen` directives. */
 function describeHosted(site: HostedSite): Omit<Server, "head"> {
@@ -151,8 +143,8 @@ function describeHosted(site: HostedSite): Omit<Server, "head"> {
     versioned: versionLocations(site),
     root: `${versionRoot(site)}/${documentRoot}`,
     socket: app === "static" ? null : rules,
-    rules,
-    uploads: addressShared(site),
+    ...(site.server === "apache" ? { apache: site } : { rules }),
+    uploads: listSharedPaths(site),
     mark: isStored(site) ? uploadMark(site) : null,
   };
 }
@@ -164,7 +156,7 @@ function describeHosted(site: HostedSite): Omit<Server, "head"> {
 function releasedServers(site: HostedSite): string {
   const { documentRoot } = completeSite(site);
   const served = describeHosted(site);
-  const stored = addressShared(site).map((folder) => `/${folder}/`);
+  const stored = listSharedPaths(site).map((folder) => `/${folder}/`);
   const root = `${siteDisk(site)}/releases/$checked_release/${documentRoot}`;
   return (
     siteServer({ ...served, head: forBalancers, stored }) +
@@ -192,7 +184,10 @@ function describeOwn({ blueprint: { site } }: Cluster): Omit<Server, "head">[] {
  * Directives for the `http` block of both nginx instances: the main one, and the one that serves the shared storage.
  */
 const renderCommon = ({ blueprint }: Cluster): string =>
-  `${renderHeaderBuffers(blueprint.nginx)}${luaPath}  init_by_lua_block { require("php_pool") require("site_rules") require("tickets") }\n${handBackHttp}${fileTypes}${compression}${cacheHints}  ${longNames}`;
+  `${renderHeaderBuffers(blueprint.nginx)}${luaPath}  init_by_lua_block { require("php_pool") require("site_rules") require("tickets") }\n${handBackHttp}${fileTypes}${compression}${cacheHints}  ${longNames}${blueprint.sites
+    .filter(({ server }) => server === "apache")
+    .map(renderApacheUpstreams)
+    .join("")}`;
 
 /**
  * `storage.conf`, the configuration of a second nginx that serves all files on the shared storage. During a storage

@@ -24,6 +24,7 @@ import {
 import { releaseStages, siteFolders, siteStages } from "../features/hosting/sites/desired/hosted-sites.ts";
 import { webUser, webCertificateFile } from "../cluster/nginx/desired/nginx.ts";
 import { phpSettings, phpStages } from "../cluster/web/desired/php.ts";
+import { apacheStages, apacheVisibilityStages, listApacheNames } from "../features/hosting/sites/desired/apache.ts";
 import { sftpStages } from "../features/hosting/sites/desired/sftp.ts";
 import { webQuotaStages } from "../features/hosting/sites/desired/site-quotas.ts";
 import { tmpAgingStage } from "../features/hosting/sites/desired/tmp-aging.ts";
@@ -114,6 +115,7 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
       validate: [["nginx", "-t", "-q"], ...(stored === null ? [] : checkStorageConf)],
     },
     ...phpFpmStages(cluster, node),
+    ...apacheStages(cluster.blueprint),
     {
       name: "web services",
       items: [
@@ -131,7 +133,7 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
       ],
     },
     ...phpStages(node),
-    obsoletePoolsStage(cluster, node),
+    obsoletePoolsStage(cluster, node, listApacheNames(cluster.blueprint)),
   ];
 }
 
@@ -156,6 +158,7 @@ export function servedContentStages(cluster: Cluster, node: Node): Stage[] {
     ...(node.index === 1 ? [{ name: "status row and file", items: shared }] : []),
     ...(standsIn ? [{ name: "folders of sites", items: siteFolders(blueprint) }] : []),
     storageVisibilityStage(cluster, node),
+    ...apacheVisibilityStages(blueprint),
     ...releaseStages(blueprint),
   ];
 }

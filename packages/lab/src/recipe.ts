@@ -110,7 +110,7 @@ const rolesWith = (php: string): readonly string[] => [
 ];
 
 /** Useful on a node now and then, or needed by some sites only: on the lab's mirror, never in the image. */
-const extras = ["nmap", "nodejs", "npm", "tcpdump", "tree"] as const;
+const extras = ["apache2-bin", "media-types", "nmap", "nodejs", "npm", "tcpdump", "tree"] as const;
 
 /** What goes into the image, and what is only kept on the mirror. */
 export interface Recipe {

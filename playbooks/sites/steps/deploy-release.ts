@@ -15,6 +15,7 @@ import { assetProblem } from "../../../src/features/hosting/sites/ops/facts/asse
 import { siteDisk } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { builtRelease, deletedRelease, unpackedRelease } from "../../../src/features/hosting/sites/ops/site-release.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
+import { checkHtaccess } from "./check-htaccess.ts";
 import { copyBeforeCommands, formatImportCommand, nameTime, noteRestorePoint } from "./copy-before-commands.ts";
 import { joinLines } from "../../steps/join-text.ts";
 import { findNode } from "../../steps/load-cluster.ts";
@@ -58,6 +59,10 @@ export async function deployRelease(
   // A failed or untested release is deleted, so that no rollback can choose it.
   let shouldDelete = true;
   try {
+    if (site.server === "apache") {
+      await unpackRelease(deploy, "unpack for apache");
+      await checkHtaccess(run, cluster, deploy.builder, site, { release });
+    }
     const { copy, note, failed, restoreCommands } = await copyAndMigrate(deploy, commit);
     const addNote = (result: HelpfulResult): HelpfulResult =>
       note || assets ? { ...result, text: joinLines(result.text, note, assets) } : result;
@@ -110,6 +115,12 @@ interface Deploy {
 }
 
 const hasMigrations = (site: HostedSite): boolean => completeSite(site).migrate.length > 0;
+
+/** @param name of the step */
+async function unpackRelease({ run, cluster, site, release, builder }: Deploy, name: string): Promise<void> {
+  const item = desiredItem(unpackedRelease, { site: site.name, release });
+  await convergeStep(run, cluster, builder, { name, title: "Unpack the release" }, item);
+}
 
 async function deleteRelease({ run, cluster, site, release, builder }: Deploy): Promise<void> {
   const item = desiredItem(deletedRelease, { site: site.name, release, deleted: true });
@@ -220,8 +231,7 @@ const noSettingsError = (site: string, file: string): OpsError =>
 async function migrate(deploy: Deploy, copy: string | null): Promise<HelpfulResult | undefined> {
   const { run, cluster, site, release, builder: web } = deploy;
   const { migrate: commands } = completeSite(site);
-  const unpacked = desiredItem(unpackedRelease, { site: site.name, release });
-  await convergeStep(run, cluster, web, { name: "unpack release", title: "Unpack the release" }, unpacked);
+  await unpackRelease(deploy, "unpack release");
 
   const task = {
     site: site.name,

@@ -13,6 +13,7 @@ import {
 import type { SiteTaskResult } from "../../../src/features/hosting/sites/ops/site-task.ts";
 import { askRelease } from "./ask-release.ts";
 import { findFilesCopy } from "./copy-before-commands.ts";
+import { checkHtaccess } from "./check-htaccess.ts";
 import { checkVersion, type VersionOrigin } from "./check-version.ts";
 import { convergeStep, type StepLabel } from "../../steps/converge-step.ts";
 import { joinLines } from "../../steps/join-text.ts";
@@ -185,10 +186,11 @@ async function stageAndTest(
   origin: VersionOrigin,
   beforeSwitch: Replacement["beforeSwitch"],
 ): Promise<SiteTaskResult> {
-  const { run, cluster, site, next, contents } = staging;
+  const { run, cluster, web, site, next, contents } = staging;
   try {
     const staged = await stageVersion(staging);
     if (staged.ok && next.hasPages) {
+      if (site.server === "apache") await checkHtaccess(run, cluster, web, site, { preview: next.key });
       await checkVersion(run, cluster, { site, key: next.key, hasData: contents.hasDatabase, origin });
     }
     if (staged.ok) await beforeSwitch?.(staging.version);

@@ -8,6 +8,7 @@ import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
 import { releaseCheckEndpoint } from "../../../src/features/hosting/sites/ops/site-release.ts";
 import { ownFiles, siteDisk } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { generateSecrets } from "../../../src/store/generate.ts";
+import { startApaches } from "./apache.ts";
 import { startBalancer } from "./balancer.ts";
 import { loadLuaModules } from "./debian-13-nginx.ts";
 import { secrets as sample } from "../fixtures/cluster.ts";
@@ -15,12 +16,23 @@ import { renderedFiles } from "../rendered-files.ts";
 import { freePort } from "../nodes/sshd.ts";
 import { pollUntil } from "../poll-until.ts";
 
+/** Web servers take the visitor's address only from a balancer, which has another address here. */
+export const renderForLoopback =
+  (render = renderedFiles): typeof renderedFiles =>
+  (...of) =>
+    new Map(
+      [...render(...of)].map(([path, text]) => [
+        path,
+        text.replace(/set_real_ip_from 10\.10\.0\.\d+;/, "set_real_ip_from 127.0.0.1;"),
+      ]),
+    );
+
 /** Sends a signal to a program and its workers. */
 function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   if (pid !== undefined) process.kill(-pid, signal);
 }
 
-/** nginx and the PHP of each site, with the files of a web server below a folder of their own. Needs root. */
+/** nginx, and the PHP and Apache of each site, with the files of a web server below a folder of their own. Needs root. */
 async function startWebServer(
   cluster: Cluster,
   name: string,
@@ -30,12 +42,13 @@ async function startWebServer(
 ) {
   const root = mkdtempSync(join(tmpdir(), `${name}-`));
   const port = await freePort();
+  const checkPort = await freePort();
   const changes: readonly (readonly [string | RegExp, string])[] = [
     [/(?<![\w/}])\/(?:(?:etc|usr\/lib)\/nonet|etc\/nginx(?!\/mime)|srv|run|var)\//g, `${root}$&`],
     [/include .*modules-enabled.*\n/g, loadLuaModules()],
     [/(?: +listen (?:80|444)\b|worker_rlimit_nofile).*\n/g, ""],
     ["listen 443", `listen 127.0.0.1:${port}`],
-    [releaseCheckEndpoint.address, `127.0.0.1:${await freePort()}`],
+    [releaseCheckEndpoint.address, `127.0.0.1:${checkPort}`],
     ["include fastcgi_params", "include /etc/nginx/fastcgi_params"],
     ["user nonet-web;", "user root;\ndaemon off;"],
     ["worker_processes auto", `worker_processes ${processes}`],
@@ -51,7 +64,7 @@ async function startWebServer(
     put(path, path.endsWith(".conf") ? changes.reduce((whole, [from, to]) => whole.replaceAll(from, to), text) : text);
   const { sites } = cluster.blueprint;
   const ofSites = sites.flatMap((site) => [ownFiles(site), `${siteDisk(site)}/home`]);
-  for (const folder of ["/run/sites", "/run/nginx-storage", "/var/log/nginx", "/var/lib/nginx", ...ofSites])
+  for (const folder of ["/run/sites/previews", "/run/nginx-storage", "/var/log/nginx", "/var/lib/nginx", ...ofSites])
     mkdirSync(root + folder, { recursive: true });
 
   const programs = new Map<string, ChildProcess>();
@@ -60,12 +73,17 @@ async function startWebServer(
       key,
       spawn("setpriv", ["--pdeathsig", "TERM", program, ...words], { stdio: "inherit", detached: true }),
     );
-  for (const site of sites) {
-    const unit = readFileSync(`${root}/etc/systemd/system/site-${site.name}-pages.service`, "utf8");
+  // Only the tests of Apache ask for previews.
+  const pools = sites.flatMap(({ name: site, server }) => [
+    { key: site, service: `site-${site}-pages` },
+    ...(server === "apache" ? [{ key: `previews/${site}`, service: `site-${site}-preview` }] : []),
+  ]);
+  for (const { key, service } of pools) {
+    const unit = readFileSync(`${root}/etc/systemd/system/${service}.service`, "utf8");
     const policy = /^CPUSchedulingPolicy=(.*)/m.exec(unit)?.[1] ?? "other";
-    const conf = `${root}/etc/nonet/pages/site-${site.name}-pages.conf`;
+    const conf = `${root}/etc/nonet/pages/${service}.conf`;
     start(
-      site.name,
+      key,
       "chrt",
       `--${policy}`,
       "0",
@@ -75,18 +93,20 @@ async function startWebServer(
       "-y",
       conf,
       "-g",
-      `${root}/run/${site.name}.pid`,
+      `${root}/run/${key.replace("/", "-")}.pid`,
     );
   }
   for (const key of ["storage", "nginx"].filter((one) => existsSync(`${root}/etc/nginx/${one}.conf`)))
     start(key, "nginx", "-c", `${root}/etc/nginx/${key}.conf`);
-  const signs = ["nginx.pid", ...sites.map((site) => `sites/${site.name}.sock`)];
+  const signs = ["nginx.pid", ...pools.map(({ key }) => `sites/${key}.sock`)];
   await pollUntil(`${name} runs`, () => signs.every((file) => existsSync(`${root}/run/${file}`)));
+  for (const site of sites.filter(({ server }) => server === "apache")) await startApaches(root, site, start);
 
   return {
     name,
     root,
     port,
+    checkPort,
     /** Writes a file of a site on this web server only. */
     putFile: (site: string, file: string, content: string | Buffer) =>
       put(`${ownFiles({ name: site })}/${file}`, content),

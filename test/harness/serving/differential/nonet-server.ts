@@ -1,7 +1,7 @@
 import { ownFiles } from "../../../../src/features/hosting/sites/ops/site-folders.ts";
 import { aCluster } from "../../fixtures/cluster.ts";
 import { renderedFiles } from "../../rendered-files.ts";
-import { startStack } from "../stack.ts";
+import { renderForLoopback, startStack } from "../stack.ts";
 import { domain, workersPerWebServer, writeSite, type ComparedServer, type ServerSetUp } from "./server.ts";
 
 /** Nonet's balancer and two web servers. */
@@ -12,15 +12,11 @@ export async function openNonet(
 ): Promise<ComparedServer> {
   const site = { name: "shop", domains: [domain], phpWorkers: workersPerWebServer, cache };
   const further = { name: "blog", domains: ["blog.example.org"], source: { git: "https://git.example.org/blog.git" } };
-  // Web servers take the visitor's address only from a balancer, which has another address here.
-  const renderLocally: typeof render = (...of) =>
-    new Map(
-      [...render(...of)].map(([path, text]) => [
-        path,
-        text.replace(/set_real_ip_from 10\.10\.0\.\d+;/, "set_real_ip_from 127.0.0.1;"),
-      ]),
-    );
-  const stack = await startStack(aCluster({ sites: repository ? [site, further] : [site] }), processes, renderLocally);
+  const stack = await startStack(
+    aCluster({ sites: repository ? [site, further] : [site] }),
+    processes,
+    renderForLoopback(render),
+  );
   for (const { root } of stack.webs) writeSite(root + ownFiles(site), page);
   return {
     http: stack.balancer.http,

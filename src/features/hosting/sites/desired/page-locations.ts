@@ -1,3 +1,5 @@
+import type { HostedSite } from "../../../../core/settings/hosted-site.ts";
+import { completeSite } from "../../../../core/settings/site-app.ts";
 import { locateSiteProgram } from "../ops/site-folders.ts";
 
 /** nginx directives that pass a request to a PHP script. */
@@ -149,29 +151,52 @@ const followProgramRules = `      if (-f $closed$fastcgi_script_name) {
       set $asked $fastcgi_script_name;
 `;
 
-const usualUploads = ["wp-content/uploads", "sites/[^/]+/files", "uploads", "storage"];
+/** Patterns for the URL paths at which applications keep what visitors upload. */
+export const usualUploads = ["wp-content/uploads", "sites/[^/]+/files", "uploads", "storage"];
 
-/** Location that hides scripts in upload folders, with every extension that other servers would execute. */
-const denyUploadedScripts = (
-  folders: readonly string[],
-): string => `    location ~* ^/(?:${[...usualUploads, ...folders.map(escapeRegExp)].join("|")})/.*\\.(?:php\\d?|phtml|phar)(?:/|$) {
-      return 404;
-    }
-`;
+/**
+ * The URL paths of a site's shared folders. For a folder outside the document root, the first part of its path is used,
+ * because frameworks link to it under that name.
+ */
+export function listSharedPaths(site: HostedSite): string[] {
+  const { documentRoot, shared } = completeSite(site);
+  const addresses = shared.map((folder) => {
+    if (documentRoot === ".") return folder;
+    const below = folder.replace(`${documentRoot}/`, "");
+    return below === folder ? folder.split("/", 1).join("") : below;
+  });
+  return [...new Set(addresses)];
+}
+
+/** Pattern for scripts in upload folders, with every extension that other servers would execute. */
+const matchUploadedScripts = (folders: readonly string[]): string =>
+  `^/(?:${[...usualUploads, ...folders.map(escapeRegExp)].join("|")})/.*\\.(?:php\\d?|phtml|phar)(?:/|$)`;
 
 export const escapeRegExp = (text: string): string => text.replaceAll(".", "\\.");
 
 /** Ends a search without a match. A group that is repeated for each character would overflow the stack of `pcre_jit`. */
 const stopAtScript = "\\.php/(*COMMIT)(*FAIL)";
 
-/**
- * Locations that hide dotfiles such as .env and .git, dumps, logs, and backups left by editors and people. The path
- * after a PHP script is not a file, so it is exempt.
- */
-const deniedFiles = `    location ~ /\\.(?!well-known/)|${stopAtScript} {
+const dotfiles = String.raw`/\.(?!well-known/)`;
+
+/** Dumps, logs, and backups left by editors and people. */
+const leftovers = String.raw`(?:~|/error_log|\.log|\.(?:phtml|phar|php\d|sql|sqlite3?|bak|old|orig|save|sw[op])(?:\.(?:gz|bz2|xz|zst|zip))?)$`;
+
+/** Patterns for the paths of all files that no visitor gets, in upper or lower case. */
+export const listDeniedPaths = (uploads: readonly string[]): string[] => [
+  matchUploadedScripts(uploads),
+  dotfiles,
+  leftovers,
+];
+
+/** Locations that hide those files. The path after a PHP script is not a file, so it is exempt. */
+export const denyFiles = (uploads: readonly string[]): string => `    location ~* ${matchUploadedScripts(uploads)} {
       return 404;
     }
-    location ~* (?:~|/error_log|\\.log|\\.(?:phtml|phar|php\\d|sql|sqlite3?|bak|old|orig|save|sw[op])(?:\\.(?:gz|bz2|xz|zst|zip))?)$|${stopAtScript} {
+    location ~ ${dotfiles}|${stopAtScript} {
+      return 404;
+    }
+    location ~* ${leftovers}|${stopAtScript} {
       return 404;
     }
 `;
@@ -263,4 +288,4 @@ ${php.isHosted ? followProgramRules : ""}    }
  * @param uploads URL paths of the folders that visitors upload to
  */
 export const describePages = (php: SitePhp | null, uploads: readonly string[]): string =>
-  `${denyUploadedScripts(uploads)}${deniedFiles}${php === null ? staticLocations : phpLocations(php)}`;
+  `${denyFiles(uploads)}${php === null ? staticLocations : phpLocations(php)}`;

@@ -246,14 +246,17 @@ export const storageVisibilityStage = ({ blueprint }: Cluster, node: Node): Stag
   ),
 });
 
-/** Stage that removes the pools and group memberships that are unused once nginx has its new configuration. */
-export function obsoletePoolsStage({ blueprint }: Cluster, node: Node): Stage {
+/**
+ * Stage that removes the pools and group memberships that are unused once nginx has its new configuration.
+ * @param apaches the names of those that stay
+ */
+export function obsoletePoolsStage({ blueprint }: Cluster, node: Node, apaches: readonly string[]): Stage {
   const currentPools = listLivePools(blueprint, node).map(({ name }) => name);
   const endedMemberships = blueprint.sites.map((site) =>
     desiredItem(groupMember, { user: "www-data", group: siteUser(site).name, member: false }),
   );
   return {
     name: "former pages",
-    items: [desiredItem(removedPages, { sites: currentPools, removed: true }), ...endedMemberships],
+    items: [desiredItem(removedPages, { sites: [...currentPools, ...apaches], removed: true }), ...endedMemberships],
   };
 }

@@ -38,7 +38,7 @@ function listJobLines(site: CompleteSite): string[] {
   const jobs = site.cron.map(({ schedule, run }, index) =>
     formatJob(`job${index + 1}`, schedule, isWordPressCron(run) ? networkCron : run),
   );
-  if (site.source !== undefined) return jobs;
+  if (site.source !== undefined || site.server === "apache") return jobs;
 
   // Folders that .htaccess protected at another host stay protected. Uploads and plugins can add more at any time.
   const closeFolders = ["php", locateSiteProgram("close_folders.php"), `${ownFiles(site)}/${site.documentRoot}`];

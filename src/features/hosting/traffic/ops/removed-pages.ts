@@ -7,12 +7,12 @@ import { pagesTmpFolder } from "../../sites/ops/site-folders.ts";
 const previews = "nonet-previews.service";
 
 const RemovedPages = z.strictObject({
-  /** The sites that stay. */
+  /** The sites that stay, and `shop-apache` for one that keeps its Apache. */
   sites: z.array(z.string()),
   removed: z.boolean(),
 });
 
-/** Removes the PHP units of sites that a web server no longer hosts. */
+/** Removes the units of sites that a web server no longer hosts, and the Apache of those that no longer have one. */
 export const removedPages = lineOperation({
   name: "pages of former sites",
   isConfiguration: true,
@@ -39,6 +39,8 @@ for file in /etc/systemd/system/site-*-pages.service; do
     rm -rf /var/lib/${pagesTmpFolder}/"$unit"
   done
   rm -f "/etc/nonet/pages/site-$name-idle.conf"
+  # Apache has told PHP's workers to read another file than .user.ini.
+  case $name in *-apache) systemctl try-restart "site-\${name%-apache}-pages.service" 2>/dev/null || true ;; esac
 done
 systemctl daemon-reload`),
   ],

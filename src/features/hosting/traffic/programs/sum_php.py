@@ -1,6 +1,6 @@
 """Written by Nonet. Sums up what PHP has said of a site on this web server, as JSON: sum_php.py FROM ERROR_LOG SLOW_LOG UID DOMAIN...
 
-Standard input has further lines of nginx' error log. Messages are counted by page, and slow requests by the line of code that they were at.
+Standard input has further lines of the error logs of nginx and Apache. Messages are counted by page, and slow requests by the line of code that they were at.
 """
 import fnmatch
 import json
@@ -39,6 +39,12 @@ def find_cut_error(entry, site):
     return found[1] if found and (found[2] or SINGLE_SITE) == site else None
 
 
+def unquote_apache(entry: str) -> str:
+    """Apache puts what PHP has said in quotes, and escapes its line ends and backslashes."""
+    found = re.search(r"AH01071: Got error '(.*)'", entry)
+    return re.sub(r"\\([n\\])", lambda escape: "\n" if escape[1] == "n" else "\\", found[1]) if found else entry
+
+
 def count_messages(text, start, site, domains):
     since, counts = time.strftime("%Y/%m/%d %H:%M:%S", time.localtime(start)), Counter()
     for entry in re.split(r"\n(?=\d{4}/\d\d/\d\d \d\d:)", text):
@@ -49,7 +55,7 @@ def count_messages(text, start, site, domains):
             counts["", shorten_paths(message)[:300]] += 1
         if request is None or not any(fnmatch.fnmatch(request[1], domain) for domain in domains):
             continue
-        messages = re.findall(r'PHP message: (.*?)(?=;? ?PHP message: |" while |$)', entry, re.M)
+        messages = re.findall(r'PHP message: (.*?)(?=;? ?PHP message: |" while |$)', unquote_apache(entry), re.M)
         # What has ended the page comes last.
         if messages:
             counts[request[2][:200], shorten_paths(messages[-1])[:300]] += 1

@@ -100,5 +100,5 @@ function buildLocalRequest({ domain, path }: SiteRequest, { folder, header, addr
   return sh`folder=${includeScript(folder)}
 status=$(curl ${options} --header ${includeScript(header)} ${`http://${address}${path}`} || true)
 echo "$status"
-[ "\${status%% *}" -lt 500 ] || tail -n 50 /var/log/nginx/error.log | grep -F "$folder/" | grep -o 'PHP message: [^"]*' | tail -n 1 | cut -c 14-300`;
+[ "\${status%% *}" -lt 500 ] || { tail -n 50 /var/log/nginx/error.log; journalctl -q -o cat -n 50 -u 'site-*-apache-*' 2>/dev/null; } | grep -F "$folder/" | grep -o 'PHP message: [^"]*' | tail -n 1 | cut -c 14-300`;
 }

@@ -88,15 +88,18 @@ const PhpLog = z.object({
 });
 export type PhpLog = z.infer<typeof PhpLog>;
 
-/** Errors and slow requests that PHP logged for a site on a web server. The storage's nginx logs to the journal. */
+/** Errors and slow requests that PHP logged for a site on a web server. The storage's nginx and Apache log to the journal. */
 export function phpLog(site: Pick<ServedSite, "key" | "uid" | "domains">, from: number): Fact<PhpLog> {
   const since = toSeconds(from);
   const slowLog = slowRequestLog({ name: site.key });
   const domains = site.domains.map((domain) => domain.toLowerCase());
-  const readJournal = sh`journalctl -q -o cat -u nginx-storage -n 5000 --since ${`@${since}`}`;
+  const readJournal = (unit: string) =>
+    includeScript(sh`journalctl -q -o cat -u ${unit} -n 5000 --since ${`@${since}`}`);
+  const apache = `site-${site.key}-apache-pages.service`;
   return {
     name: "PHP log",
-    script: sh`{ [ ! -e /etc/nginx/storage.conf ] || ${includeScript(readJournal)}; } |
+    script: sh`{ [ ! -e /etc/nginx/storage.conf ] || ${readJournal("nginx-storage")}
+[ ! -e ${`/etc/systemd/system/${apache}`} ] || ${readJournal(apache)}; } |
 ${sumPhp} ${since} /var/log/nginx/error.log ${slowLog} ${site.uid} ${domains}`,
     parse: (output) => parseJsonOutput(PhpLog, output, "the messages of PHP"),
     simulate: () => JSON.stringify({ messages: [], places: [] }),

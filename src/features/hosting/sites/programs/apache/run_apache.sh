@@ -1,0 +1,50 @@
+#!/bin/bash
+# Written by Nonet. Runs the Apache of a site, as the site's user and in a network of its own:
+#   run_apache.sh SETTINGS
+# systemd passes the sockets at which nginx connects, for HTTP as 3 and for HTTPS as 4. Apache cannot listen there, so a relay
+# carries each to its port. If one of the three ends, all do.
+set -eu
+# shellcheck source=/dev/null
+. "$1"
+NONET_RUNTIME=$(mktemp -d)
+export NONET_RUNTIME NONET_PROGRAMS=${0%/*}
+
+# Only nginx sees this certificate, and does not check it.
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=localhost \
+  -keyout - -out - >"$NONET_RUNTIME/tls.pem" 2>/dev/null
+
+echo "Define NONET_SECRET $(openssl rand -hex 16)" >"$NONET_RUNTIME/secret.conf"
+read -ra uploads <<<"$NONET_UPLOADS"
+for folder in "${uploads[@]}"; do
+  printf '<Directory %s>\nInclude %s\n</Directory>\n' "$NONET_VERSIONS/*/$folder" "$NONET_PROGRAMS/uploads.conf"
+done >"$NONET_RUNTIME/uploads.conf"
+
+# Without -e, Apache would warn of each php_value at each request.
+env -u LISTEN_FDS -u LISTEN_PID /usr/sbin/apache2 -e error -f "$NONET_PROGRAMS/apache.conf" -DFOREGROUND 3>&- 4>&- &
+apache=$!
+
+# With this signal, Apache finishes the requests that it has.
+stop() {
+  kill -WINCH "$apache" 2>/dev/null || true
+  wait "$apache" || true
+  jobs -p | xargs -r kill 2>/dev/null || true
+  rm -rf "$NONET_RUNTIME"
+}
+trap stop EXIT
+trap 'exit 0' TERM
+# A relay would end when it writes to a connection that the other side has closed.
+trap '' PIPE
+
+# Requests wait at systemd's sockets until Apache listens, which it does before it writes this file.
+until [ -e "$NONET_RUNTIME/pid" ]; do
+  kill -0 "$apache"
+  sleep 0.02
+done
+
+relay() {
+  LISTEN_PID=$BASHPID LISTEN_FDS=1 exec env -u LISTEN_FDNAMES /lib/systemd/systemd-socket-proxyd --connections-max=4096 "127.0.0.1:$1"
+}
+relay 8080 4>&- &
+relay 8443 3<&4 4>&- &
+wait -n
+exit 1

@@ -1,0 +1,422 @@
+// @module-tag ci
+import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { readNodeProgram } from "../../../../../../src/core/cluster/node-program.ts";
+import {
+  ownFiles,
+  siteDisk,
+  siteFiles,
+  siteStorage,
+} from "../../../../../../src/features/hosting/sites/ops/site-folders.ts";
+import { releaseCheckEndpoint } from "../../../../../../src/features/hosting/sites/ops/site-release.ts";
+import { previewCookie } from "../../../../../../src/features/hosting/sites/ops/site-version.ts";
+import { askPage } from "../../../../../harness/serving/load.ts";
+import { canRunApache, script, startApacheSites, type ApacheSites, type ScriptAnswer } from "./apache-sites.ts";
+
+const rewrite = (...rules: string[]): string => ["RewriteEngine On", ...rules, ""].join("\n");
+const inRepository = { source: { git: "https://git.example.org/app.git" }, shared: ["public/media"] };
+
+describe.runIf(canRunApache)("sites with Apache", { timeout: 60_000 }, () => {
+  let stack: ApacheSites;
+  beforeAll(async () => {
+    stack = await startApacheSites([
+      { name: "shop" },
+      { name: "blog", app: "wordpress", cache: true },
+      { name: "flat", app: "static" },
+      { name: "moved" },
+      { name: "app", ...inRepository },
+    ]);
+    for (const name of ["shop", "blog", "moved"]) stack.openSite(name).put({ "index.php": script });
+  }, 60_000);
+  afterAll(() => stack.close());
+
+  describe("follow .htaccess", () => {
+    it("rewrites to scripts with parameters, and to files", async () => {
+      const shop = stack.openSite("shop");
+      shop.put({
+        ".htaccess": rewrite(
+          "RewriteRule ^product/([0-9]+)$ product.php?id=$1 [L]",
+          String.raw`RewriteRule ^([0-9])([0-9])(-\w+)/.+\.jpg$ img/p/$1/$2/$1$2$3.jpg [L]`,
+          "RewriteCond %{REQUEST_FILENAME} !-f",
+          "RewriteCond %{REQUEST_FILENAME} !-d",
+          "RewriteRule ^(phones/.*) index.php?_route_=$1 [L,QSA]",
+        ),
+        "product.php": script,
+        "static/.htaccess": rewrite("RewriteRule ^version[0-9]+/(.+)$ $1"),
+        "static/theme.css": "a {}",
+        "img/p/4/2/42-large.jpg": "mug",
+      });
+      expect(await shop.run("/product/12")).toMatchObject({
+        server: { SCRIPT_NAME: "/product.php" },
+        get: { id: "12" },
+      });
+      expect((await shop.run("/phones/blue?page=2")).get).toEqual({ _route_: "phones/blue", page: "2" });
+      const sheet = await shop.ask("/static/version17/theme.css");
+      expect(sheet).toMatchObject({ body: "a {}", headers: { "content-type": "text/css" } });
+      expect((await shop.ask("/42-large/mug.jpg")).body).toBe("mug");
+    });
+
+    it.for(["http", "https"] as const)("shows PHP the visitor, and keeps %s in redirects", async (scheme) => {
+      const shop = stack.openSite("shop");
+      shop.put({
+        "www/.htaccess": rewrite(
+          String.raw`RewriteCond %{HTTP_HOST} !^www\.`,
+          "RewriteRule ^ %{REQUEST_SCHEME}://www.%{HTTP_HOST}%{REQUEST_URI} [R=301]",
+        ),
+        "slash/.htaccess": rewrite("RewriteRule [^/]$ %{REQUEST_URI}/ [R=301]"),
+        "secure/.htaccess": rewrite(
+          "RewriteCond %{HTTPS} off",
+          "RewriteRule ^ https://%{HTTP_HOST}%{REQUEST_URI} [R=301]",
+        ),
+        "secure/index.html": "",
+        "café 100%/a b.php": script,
+      });
+      const locate = async (path: string) => (await shop.ask(path, {}, scheme)).headers.location;
+      expect(await locate("/www/a")).toBe(`${scheme}://www.shop.example.org/www/a`);
+      expect(await locate("/slash/a")).toBe(`${scheme}://shop.example.org/slash/a/`);
+      expect(await locate("/secure")).toBe(`${scheme}://shop.example.org/secure/`);
+      expect((await shop.ask("/secure/", {}, scheme)).status).toBe(scheme === "https" ? 200 : 301);
+
+      const claims = { "x-nonet-visitor": "192.0.2.1", "x-nonet-root": "/", "x-nonet-database": "other" };
+      const question = { localAddress: "127.0.9.7", headers: claims };
+      const { server, database } = await shop.run("/caf%C3%A9%20100%25/a%20b.php/more", question, scheme);
+      expect(server).toMatchObject({
+        REMOTE_ADDR: "127.0.9.7",
+        HTTP_HOST: "shop.example.org",
+        REQUEST_SCHEME: scheme,
+        SERVER_PORT: scheme === "https" ? "443" : "80",
+        PATH_INFO: "/more",
+      });
+      expect(server["HTTPS"]).toBe(scheme === "https" ? "on" : undefined);
+      expect(Object.keys(server).filter((name) => name.includes("NONET"))).toEqual([]);
+      expect(database).not.toBe("other");
+    });
+
+    it("gives each script the PHP settings of its own folder, and leaves none in the worker", async () => {
+      const shop = stack.openSite("shop");
+      const odd = "it's ${HOME}; ''\"a\" \\ b";
+      shop.put({
+        "set/.htaccess": `php_value max_input_vars 2
+          php_value user_agent "${odd.replaceAll('"', '\\"')}"
+          <IfModule mod_php.c>
+            PHP_Flag short_open_tag On
+            php_value from \\
+              owner
+            php_value allow_url_include 1
+          </IfModule>
+          <IfModule mod_php5.c>
+            php_value precision 5
+          </IfModule>
+          <IfVersion < 2.4>
+            php_value precision 6
+          </IfVersion>
+          <Files "big*.php">
+            php_value memory_limit 300M
+          </Files>
+          <If "%{QUERY_STRING} == 'a'">
+            php_value docref_ext if
+          </If>
+          <Else>
+            php_value docref_ext else
+          </Else>`,
+        "set/.user.ini": "docref_root = own",
+        "set/below/.htaccess": "php_value max_input_vars 9\nphp_value from none",
+        "own/.user.ini": "docref_root = alone",
+        ...Object.fromEntries(
+          ["set/index", "set/big", "set/below/index", "own/index"].map((file) => [`${file}.php`, script]),
+        ),
+      });
+      const read = async (path: string) => (JSON.parse((await shop.askWeb(path)).body) as ScriptAnswer).ini;
+      const usual = await read("/");
+      const list = async (path: string) =>
+        Object.fromEntries(
+          Object.entries(await read(path)).filter(
+            ([name, value]) => value !== usual[name] && !name.startsWith("user_ini"),
+          ),
+        );
+
+      const set = {
+        max_input_vars: "2",
+        user_agent: odd,
+        short_open_tag: "1",
+        from: "owner",
+        docref_root: "own",
+        docref_ext: "else",
+      };
+      expect(await list("/set/big.php?a")).toEqual({ ...set, memory_limit: "300M", docref_ext: "if" });
+      expect(await list("/set/")).toEqual(set);
+      expect(await list("/set/below/")).toEqual({ ...set, max_input_vars: "9", from: "" });
+      expect(await list("/own/")).toEqual({ docref_root: "alone" });
+      expect(await list("/")).toEqual({});
+
+      const form = {
+        method: "POST",
+        body: "a=1&b=1&c=1&d=1&e=1",
+        headers: { "content-type": "application/x-www-form-urlencoded" },
+      };
+      expect((await shop.run("/set/", form)).fields).toBeLessThan(5);
+      expect((await shop.run("/", form)).fields).toBe(5);
+      shop.put({ "set/.htaccess": "" });
+      expect(await list("/set/")).toEqual({ docref_root: "own" });
+    });
+
+    it("closes a folder with a line that is not understood, unless its section is for another module", async () => {
+      const shop = stack.openSite("shop");
+      shop.put({
+        "typo/.htaccess": "Requier valid-user",
+        "other/.htaccess": "<IfModule mod_security.c>\nSecFilterEngine Off\n</IfModule>",
+        "typo/a.txt": "",
+        "other/a.txt": "",
+      });
+      expect([(await shop.ask("/typo/a.txt")).status, (await shop.ask("/other/a.txt")).status]).toEqual([500, 200]);
+      await expect.poll(shop.readLog).toContain("typo/.htaccess: Apache does not accept Requier valid-user");
+    });
+
+    it("sends addresses without a file to index.php only for applications that are known to want that", async () => {
+      expect((await stack.openSite("blog").run("/hello-world/")).server["SCRIPT_NAME"]).toBe("/index.php");
+      expect((await stack.openSite("shop").ask("/hello-world/")).status).toBe(404);
+    });
+  });
+
+  describe("keep what .htaccess protects", () => {
+    const password = `AuthType Basic\nAuthName x\nAuthUserFile @FOLDER@/.htpasswd\nRequire valid-user`;
+    it.for([
+      ["Require ip 127.0.9.1"],
+      ["Order deny,allow\nDeny from all\nAllow from 127.0.9.1"],
+      [`${password}\nOrder allow,deny\nAllow from 127.0.9.1\nSatisfy any`],
+      [rewrite("RewriteCond %{REMOTE_ADDR} !=127.0.9.1", "RewriteRule ^ - [F]")],
+      ["<If \"! -R '127.0.9.1'\">\nRequire all denied\n</If>"],
+      [rewrite("RewriteCond %{HTTP_USER_AGENT} !=owner", "RewriteRule ^ - [F]")],
+      [password],
+    ])("from strangers: %s", async ([rules = ""]) => {
+      const blog = stack.openSite("blog");
+      const folder = hash("md5", rules);
+      blog.put({
+        ".htpasswd": `owner:{SHA}${hash("sha1", "secret", "base64")}`,
+        [`${folder}/.htaccess`]: `${rules}\nHeader set Cache-Control "public, max-age=600"`,
+        [`${folder}/a.css`]: "a {}",
+        [`${folder}/index.php`]: script,
+      });
+      const headers = {
+        "user-agent": "owner",
+        ...(rules === password && { authorization: `Basic ${btoa("owner:secret")}` }),
+      };
+      // The last one leaves the folder, for the index.php at the top.
+      for (const path of ["a.css", "", "post"].map((file) => `/${folder}/${file}`)) {
+        expect((await blog.ask(path, { localAddress: "127.0.9.1", headers })).status, path).toBe(200);
+        expect((await blog.ask(path, { localAddress: "127.0.9.2" })).status, path).toBeOneOf([401, 403]);
+      }
+    });
+
+    it("and cache what is the same for all", async () => {
+      const blog = stack.openSite("blog");
+      const rules = rewrite(
+        "RewriteRule .* - [E=HTTP_AUTHORIZATION:%{HTTP:Authorization}]",
+        "RewriteCond %{REQUEST_FILENAME} !-f",
+        "RewriteRule . /index.php [L]",
+      );
+      blog.put({ "open/.htaccess": `${rules}<Files xmlrpc.php>\nRequire all denied\n</Files>` });
+      await blog.ask("/open/post");
+      expect((await blog.ask("/open/post")).headers["x-cache"]).toBeOneOf(["HIT", "STALE", "UPDATING"]);
+    });
+  });
+
+  describe("neither run nor show what is denied", () => {
+    const runs = "<?php echo 'R' . 'AN'; // SOURCE";
+    const lua = 'function handle(r) r:puts("R" .. "AN") return 0 end';
+    it.for([
+      ["a.php", ""],
+      ["b", rewrite("RewriteRule ^b$ a.php")],
+      ["b", "FallbackResource a.php"],
+      ["b", "ErrorDocument 404 /uploads/@/a.php"],
+      ["", "DirectoryIndex a.php"],
+      ["a", "Options +MultiViews"],
+      ["a.jpg", "AddHandler application/x-httpd-php .jpg"],
+      ["a.jpg", "AddType application/x-httpd-php .jpg"],
+      ["a.jpg", rewrite("RewriteRule ^ - [H=application/x-httpd-php]")],
+      ["a.cgi", "Options +ExecCGI\nAddHandler cgi-script .cgi"],
+      ["a.shtml", "Options +Includes\nAddOutputFilter INCLUDES .shtml\nAddHandler server-parsed .shtml"],
+      ["a.lua", "AddHandler lua-script .lua"],
+      ["a.lua", "LuaMapHandler . @FOLDER@/uploads/@/a.lua"],
+      // Only Apache expands the variable, and so reads this section.
+      ["a.lua", "<IfFile ${NONET_PROGRAMS}>\nLuaMapHandler . @FOLDER@/uploads/@/a.lua\n</IfFile>"],
+      ["a.lua", "<IfFile ${NONET_PROGRAMS}>\n<Files *>\nLuaMapHandler . @FOLDER@/uploads/@/a.lua\n</Files>\n</IfFile>"],
+      ["b", "ForceType proxy:unix:${NONET_PHP_SOCKET}|fcgi://php@FOLDER@/uploads/@/a.php"],
+      ["b", rewrite("RewriteRule ^b$ /.env")],
+      ["b", rewrite("RewriteRule ^b$ /dump.sql")],
+      ["b", rewrite("RewriteRule ^b$ unix:${NONET_PHP_SOCKET}|fcgi://php@FOLDER@/uploads/@/a.php [P]")],
+      ["a.txt", "Header set X-Accel-Redirect /.env"],
+      ["b", "Header always set X-Accel-Redirect /.env\nSetHandler proxy:x\nRedirect 302 / /"],
+    ])("among uploads: %s with %s", async ([file = "", rules = ""]) => {
+      const shop = stack.openSite("shop");
+      const name = hash("md5", file + rules);
+      const files = {
+        ".htaccess": rules.replaceAll("/@/", `/${name}/`),
+        "a.php": runs,
+        "a.jpg": runs,
+        "a.txt": "",
+        "a.lua": lua,
+        "a.cgi": "#!/bin/sh\necho; echo R''AN",
+        "a.shtml": `<!--#exec cmd="echo R''AN" -->`,
+      };
+      const below = Object.entries(files).map(([path, text]) => [`uploads/${name}/${path}`, text] as const);
+      shop.put({ ".env": "SOURCE", "dump.sql": "SOURCE", ...Object.fromEntries(below) });
+      const { status, body } = await shop.ask(`/uploads/${name}/${file}`);
+      expect(status).toBeOneOf([200, 302, 403, 404, 500]);
+      expect(body).not.toMatch(file === "a" ? /RAN/ : /RAN|SOURCE/);
+    });
+
+    it.for([
+      ["php_flag engine off", 403],
+      ["<Files *>\nSetHandler none\n</Files>", 403],
+      ["<Files *>\nSetHandler application/x-httpd-php-source\n</Files>", 403],
+      ["AddHandler application/x-httpd-ea-php81 .php", 200],
+      ['<Files *>\nSetHandler "proxy:unix:/run/php/old-host.sock|fcgi://localhost"\n</Files>', 200],
+    ] as const)("a script with %s", async ([rules, status]) => {
+      const shop = stack.openSite("shop");
+      const name = hash("md5", rules);
+      shop.put({ [`${name}/.htaccess`]: rules, [`${name}/a.php`]: runs });
+      const answer = await shop.ask(`/${name}/a.php`);
+      expect([answer.status, /RAN|SOURCE/.exec(answer.body)?.[0]]).toEqual([
+        status,
+        status === 200 ? "RAN" : undefined,
+      ]);
+    });
+
+    it("behind a link to another site, or a socket", async () => {
+      const shop = stack.openSite("shop");
+      const socket = `${stack.webs[0]?.root}/run/other.sock`;
+      let connections = 0;
+      const other = createServer((connection) => connection.destroy()).on("connection", () => connections++);
+      onTestFinished(() => void other.close());
+      await once(other.listen({ path: socket, writableAll: true }), "listening");
+      stack.openSite("blog").put({ "own.txt": "of blog" });
+      shop.put({
+        "wall/.htaccess": `Options +FollowSymLinks\nAddHandler "proxy:unix:${socket}|fcgi://other" .txt\n${rewrite(`RewriteRule ^p$ unix:${socket}|fcgi://other/ [P]`)}`,
+        "wall/a.txt": "",
+      });
+      shop.link(`${ownFiles({ name: "shop" })}/wall/link.html`, `${ownFiles({ name: "blog" })}/own.txt`);
+      for (const file of ["link.html", "a.txt", "p"])
+        expect((await shop.askWeb(`/wall/${file}`)).status, file).toBe(403);
+      expect(connections).toBe(0);
+    });
+
+    it("in a static site", async () => {
+      const flat = stack.openSite("flat");
+      flat.put({
+        ".htaccess": rewrite("RewriteRule ^b$ a.php"),
+        "a.php": runs,
+        "about.html": "about",
+        "404.html": "sorry",
+      });
+      expect((await flat.ask("/about")).body).toBe("about");
+      for (const path of ["/a.php", "/b", "/missing"])
+        expect(await flat.ask(path)).toMatchObject({ status: 404, body: "sorry" });
+    });
+  });
+
+  describe("work with the rest of the cluster", () => {
+    it("hands back exactly the requests that need a worker", async () => {
+      const shop = stack.openSite("shop");
+      shop.put({
+        "queue/.htaccess": `ErrorDocument 404 /index.php\n${rewrite(String.raw`RewriteRule ^made\.css$ /index.php`)}`,
+        "queue/index.php": script,
+        "queue/index.html": "",
+        "queue/a.css": "",
+      });
+      const ask = async (file: string) => {
+        const { status, headers } = await shop.askWeb(`/queue/${file}`, { headers: { "x-nonet-permit": "files" } });
+        return [status, headers["x-accel-redirect"] ?? headers["x-nonet-file"]];
+      };
+      for (const file of ["", "made.css", "missing.css"]) expect(await ask(file), file).toEqual([204, "@web"]);
+      expect(await ask("a.css")).toEqual([200, "plain"]);
+      expect((await shop.run("/queue/made.css")).server["SCRIPT_NAME"]).toBe("/index.php");
+      expect((await shop.askWeb("/queue/missing.css")).headers["x-nonet-file"]).toBeUndefined();
+    });
+
+    it("sends a protected file that PHP hands over", async () => {
+      const shop = stack.openSite("shop");
+      shop.put({
+        "paid/.htaccess": "Require all denied",
+        "paid/a.pdf": "book",
+        "get.php": "<?php header('X-Accel-Redirect: /paid/a.pdf');",
+      });
+      expect([(await shop.ask("/get.php")).body, (await shop.ask("/paid/a.pdf")).status]).toEqual(["book", 403]);
+    });
+
+    it("serves a preview by its own rules, PHP and database, and follows a switch at once", async () => {
+      const site = { name: "moved" };
+      const version = ".site-20270101000000-20270101000000";
+      const key = "a".repeat(32);
+      const moved = stack.openSite("moved", `${siteFiles(site)}/${version}`);
+      moved.put({ "public/index.php": script, "public/.htaccess": rewrite("RewriteRule ^new$ index.php") });
+      moved.link(`${siteStorage(site)}/previews/${key}`, `../files/${version}`);
+      const preview = await moved.run("/new", { headers: { cookie: `${previewCookie}=${key}` } });
+      expect(preview.database).toBe("site_moved_20270101000000");
+      expect(preview.ini["auto_prepend_file"]).toContain("mark_preview.php");
+      expect(preview.server["DOCUMENT_ROOT"]).toMatch(/0\/public$/);
+      expect((await moved.ask("/new")).status).toBe(404);
+
+      moved.link(ownFiles(site), version);
+      expect(await moved.run("/new")).toMatchObject({ database: preview.database, ini: { auto_prepend_file: "" } });
+    });
+
+    it("serves releases with their shared folders, and a new one only to its check", async () => {
+      const site = { name: "app" };
+      const app = stack.openSite("app", siteDisk(site));
+      for (const release of ["1", "2"])
+        app.put({
+          [`releases/${release}/public/.htaccess`]: rewrite("RewriteRule ^up$ up.php"),
+          [`releases/${release}/public/up.php`]: release,
+        });
+      app.link(`${siteDisk(site)}/current`, "releases/1");
+      stack
+        .openSite("app", `${siteFiles(site)}/shared`)
+        .put({ "media/a.txt": "upload", "media/closed/.htaccess": "Require all denied", "media/closed/a.txt": "" });
+      for (const { root } of stack.webs)
+        execFileSync("chown", ["-R", "--reference", `${root}${siteDisk(site)}/home`, root + siteFiles(site)]);
+      app.link(`${siteDisk(site)}/releases/1/public/media`, `${siteFiles(site)}/shared/media`);
+
+      expect((await app.ask("/up")).body).toBe("1");
+      expect((await app.ask("/media/a.txt")).body).toBe("upload");
+      expect((await app.ask("/media/closed/a.txt")).status).toBe(403);
+      const headers = { host: "app.example.org", [releaseCheckEndpoint.header]: "2" };
+      expect((await askPage(`http://127.0.0.1:${stack.webs[0]?.checkPort}/up`, { headers })).body).toBe("2");
+    });
+
+    it("logs what PHP says so that /site logs finds it, without the visitor", async () => {
+      const shop = stack.openSite("shop");
+      shop.put({ "fails.php": String.raw`<?php error_log('first'); error_log("it's App\\Cart");` });
+      await shop.ask("/fails.php?token=1", { localAddress: "127.0.9.8" });
+      await expect.poll(shop.readLog).toContain("Cart");
+      const words = [
+        "-c",
+        readNodeProgram("features/hosting/traffic/programs/sum_php.py"),
+        "0",
+        "/none",
+        "/shop/home/none",
+        "0",
+        "shop.example.org",
+      ];
+      const { messages } = JSON.parse(execFileSync("python3", words, { input: shop.readLog(), encoding: "utf8" })) as {
+        messages: object[];
+      };
+      expect(messages).toContainEqual({ path: "/fails.php", message: String.raw`it's App\Cart`, count: 1 });
+      expect(shop.readLog()).not.toMatch(/127\.0\.9\.|token|Unknown directive/);
+    });
+
+    it("lets the balancer ask the next web server when one has no Apache", async () => {
+      const blog = stack.openSite("blog");
+      stack.webs[0]?.signal("site-blog-apache-pages", "SIGKILL");
+      await expect
+        .poll(
+          async () => (await blog.askWeb("/", { headers: { "x-nonet-permit": "php" } })).headers["x-accel-redirect"],
+        )
+        .toBe("@web");
+      for (let count = 0; count < 4; count++) expect((await blog.ask("/", { method: "POST" })).status).toBe(200);
+    });
+  });
+});
