@@ -9,16 +9,20 @@ import { HostedSite, siteApps, SiteName } from "../../src/core/settings/hosted-s
 import type { SuggestedCommand } from "../../src/core/command/action.ts";
 import { playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import type { Services } from "../../src/core/run/services.ts";
+import type { PlannedChange } from "../../src/core/run/plan.ts";
 import { isManagedInFile } from "../../src/core/cluster/configured-sites.ts";
-import type { SiteVersion } from "../../src/features/hosting/sites/ops/site-version.ts";
+import { siteVersions, type SiteVersion } from "../../src/features/hosting/sites/ops/site-version.ts";
 import { refuseReservedNames } from "../../src/core/cluster/reserved-names.ts";
 import { observeValue } from "../../src/cluster/observation/query-node.ts";
 import { joinLines, joinSentences } from "../steps/join-text.ts";
+import { askWebServer } from "../steps/web/ask-web-server.ts";
 import { deployRelease } from "./steps/deploy-release.ts";
 import { loadBlueprint, loadCluster } from "../steps/load-cluster.ts";
 import { checkDomains } from "./steps/check-domains.ts";
 import { planSiteUpdate, updateSites } from "./steps/update-sites.ts";
-import { formatArchiveName } from "./steps/inspect-archive.ts";
+import { changeServer, nameServer } from "./steps/change-server.ts";
+import { chooseServer, findPlannedServer, isServerOpen, planServer } from "./steps/import-server.ts";
+import { formatArchiveName, inspectArchive } from "./steps/inspect-archive.ts";
 import { findUnusedNames, inspectDomains } from "./steps/inspect-domains.ts";
 import { replaceSite } from "./steps/replace-site.ts";
 import { describeImport, fillRefusals, requireEmptySite } from "./steps/require-empty-site.ts";
@@ -76,6 +80,16 @@ const toSiteSettings = ({ site: name, domain, app, from }: Input) => ({
 function findInitialArchive({ app, from }: Input): string | null {
   if (from === undefined) return app === "wordpress" ? wordpressUrl : null;
   return archiveUrl.test(from) ? from : null;
+}
+
+/** Whether a site begins with an archive of people, which may come from a host with Apache. */
+const hasOwnArchive = ({ from }: Input): boolean => from !== undefined && archiveUrl.test(from);
+
+/** The changes of `others` to things that `planned` does not touch. */
+function listFurtherChanges(planned: readonly PlannedChange[], others: readonly PlannedChange[]): PlannedChange[] {
+  const identify = ({ node, operation, key }: PlannedChange) => `${node} ${operation} ${key}`;
+  const known = new Set(planned.map(identify));
+  return others.filter((other) => !known.has(identify(other)));
 }
 
 /** Whether a site is as `nonet init` writes it. */
@@ -181,7 +195,11 @@ export const siteAdd = playbook({
     const { blueprint } = cluster;
     const { site } = await resolveEmptySite(context, cluster, wanted);
     const rollout = await planSiteUpdate(context, wanted, (applied) => withThisSite(applied, site));
-    const { changes, note, risk, impact } = rollout;
+    // Only the user of the site may unpack its archive, so the plan cannot know yet which server that needs.
+    const mayNeedApache = hasOwnArchive(wanted) && (await isServerOpen(context.services, wanted.cluster, site));
+    const withApache = mayNeedApache ? await planServer(context, cluster, site, { ...site, server: "apache" }) : null;
+    const { note, risk, impact } = withApache ?? rollout;
+    const changes = [...rollout.changes, ...listFurtherChanges(rollout.changes, withApache?.changes ?? [])];
 
     const content = formatArchiveName(findInitialArchive(wanted) ?? wanted.from ?? "files that you upload");
     const isPrivate = wanted.from !== undefined && !wanted.from.startsWith("https:");
@@ -191,6 +209,8 @@ export const siteAdd = playbook({
 
     const summary = joinSentences(
       `Serves ${wanted.domain} on ${blueprint.name} as ${wanted.site}, starting with ${content}. The site gets its own user, database and password.`,
+      mayNeedApache &&
+        "It gets Apache only if the archive has lines in .htaccess that nginx does not follow; otherwise the changes for Apache are left out.",
       unused.length > 0 && `Adds a DNS record for ${cluster.floating.lb.address} at Linode.`,
       valueIfKnown(dns)?.mail,
       publicKey !== undefined && `First give the repository this deploy key: ${publicKey}`,
@@ -323,13 +343,39 @@ async function importArchive(
   try {
     const archive = { source, isCopy: false, choice: {} };
     const name = formatArchiveName(source);
-    const beforeSwitch = (version: SiteVersion) => checkStillEmpty(run, cluster, site, version);
-    return await replaceSite(run, cluster, site, { archive, name, isPreview: false, isNew, command, beforeSwitch });
+    const replace = (served: HostedSite, keepServer?: () => void) => {
+      const beforeSwitch = (version: SiteVersion) => checkStillEmpty(run, cluster, site, version).then(keepServer);
+      return replaceSite(run, cluster, served, { archive, name, isPreview: false, isNew, command, beforeSwitch });
+    };
+    if (source === wordpressUrl) return await replace(site);
+
+    const planned = findPlannedServer(run, site);
+    const { isApache, text } = await chooseFirstServer(run, cluster, planned?.former ?? site, source);
+    const result =
+      planned !== null && isApache
+        ? await changeServer(run, cluster.blueprint.name, { ...planned, isChecked: false, isSecond: true }, (keep) =>
+            replace(planned.changed, keep),
+          )
+        : await replace(site);
+    return result.ok ? { ...result, text: joinLines(text, result.text) } : result;
   } catch (error) {
     const failure = toFailure(error);
     if (["cancelled", "internal", ...fillRefusals].includes(failure.code)) throw error;
     return { ok: false, verdict: failure.message, text: failure.output ?? "", next: [{ command, label: "Try again" }] };
   }
+}
+
+/** Whether the first archive of a site needs Apache, with the reason, or with a warning if the site must keep nginx. */
+function chooseFirstServer(run: Run, cluster: Cluster, site: HostedSite, source: string) {
+  const value = z.object({ isApache: z.boolean(), text: z.string() });
+  return run.step({ name: "choose server", title: "Read the .htaccess files", value }, async (context) => {
+    const { web } = await askWebServer(context, cluster, siteVersions(site));
+    const contents = await inspectArchive(context, cluster, web, site, { source, isCopy: false, choice: {} });
+    const choice = await chooseServer(run.services, cluster.blueprint.name, site, contents);
+    const isApache = choice.site.server === "apache";
+    const text = joinSentences(choice.reason, ...choice.warnings);
+    return { sentence: `${site.name} is served by ${nameServer(choice.site)}.`, value: { isApache, text } };
+  });
 }
 
 /** People can upload files while the site is set up and its archive is fetched, or while the bot is down. */

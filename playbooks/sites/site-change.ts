@@ -1,3 +1,5 @@
+import { changeServer, describeApache, nameServer } from "./steps/change-server.ts";
+import { nameUnfollowed, readUnfollowed } from "./steps/describe-unfollowed.ts";
 import { checkDomains } from "./steps/check-domains.ts";
 import { planSiteUpdate, updateSites } from "./steps/update-sites.ts";
 import { addOutage } from "../steps/rollout/assess-rollout.ts";
@@ -8,16 +10,17 @@ import { completeSite } from "../../src/core/settings/site-app.ts";
 import { findUploadMb } from "../../src/cluster/nginx/desired/own-directives.ts";
 import { findPhpProblem } from "../../src/features/hosting/sites/desired/php-value.ts";
 import { deepEqual } from "../../src/core/cluster/operation.ts";
-import { withChangedSite, withThisSite } from "../../src/core/cluster/cluster.ts";
+import { withChangedSite, withThisSite, type Cluster } from "../../src/core/cluster/cluster.ts";
 import {
   withSiteOptions,
   formatSiteOptions,
   siteOptionNames,
   noEntries,
+  ServerOption,
 } from "../../src/core/settings/site-options.ts";
 import type { Services } from "../../src/core/run/services.ts";
 import { findSite, loadSite, deployAgain } from "./steps/site-releases.ts";
-import { playbook, type HelpfulResult } from "../../src/core/run/playbook.ts";
+import { playbook, type HelpfulResult, type PlanContext } from "../../src/core/run/playbook.ts";
 import { severalEntries } from "../../src/core/command/option.ts";
 import { isManagedInFile } from "../../src/core/cluster/configured-sites.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
@@ -44,6 +47,7 @@ const input = z.object({
   commands: listOption("all its commands, with ; between them, or none", "clear-cache: php artisan cache:clear"),
   php: listOption("all its PHP settings, with ; between them, or none", "memory_limit = 256M"),
   proxies: listOption("proxies in front of it: cloudflare or networks, or none", "cloudflare"),
+  server: ServerOption.optional().describe("apache follows .htaccess; default is nginx until an import needs Apache"),
 });
 
 const badSiteError = (message: string, hint: string): OpsError =>
@@ -71,13 +75,39 @@ async function applyOptions(services: Services, wanted: z.infer<typeof input>) {
   return changed;
 }
 
+/** What visitors notice when a site gets the other web server. */
+async function describeServerChange(
+  context: PlanContext,
+  cluster: Cluster,
+  site: HostedSite,
+  changed: HostedSite,
+): Promise<string> {
+  const found = await readUnfollowed(context, cluster, site);
+  const lines = found.known && found.value.count > 0 ? nameUnfollowed(found.value) : null;
+  if (changed.server === "apache") {
+    return joinSentences(
+      describeApache(changed),
+      lines !== null && `New among them: ${lines}.`,
+      `If Apache refuses a line, or ${changed.check} stops working, the site keeps nginx.`,
+    );
+  }
+  return joinSentences(
+    changed.source === undefined
+      ? "nginx follows only denials and plain redirects of .htaccess, and closes to everybody what needs a password or certain addresses."
+      : "nginx follows no .htaccess of a site with a repository: what such a file protects becomes public.",
+    lines !== null && `It does not follow ${lines}.`,
+    !found.known && "The lines that it does not follow could not be listed in time.",
+    `If ${changed.check} stops working, the site keeps Apache.`,
+  );
+}
+
 /**
  * Changes the options of a site that was added in chat or is `editable`; other sites have them in `nonet.yaml`. The page of a site in
  * the web console has a form for this command.
  */
 export const siteChange = playbook({
   name: "site change",
-  summary: "Change the domains, jobs, commands or PHP settings of a site",
+  summary: "Change the domains, jobs, commands, PHP settings or web server of a site",
   access: "operator",
   version: 2,
   input,
@@ -105,7 +135,8 @@ export const siteChange = playbook({
     const droppedDomains = site.domains.filter((domain) => !changed.domains.includes(domain));
     const unshared = completeSite(site).shared.filter((folder) => !completeSite(changed).shared.includes(folder));
     const addedProxies = (changed.proxies ?? []).filter((proxy) => site.proxies?.includes(proxy) !== true);
-    const mayInterrupt = droppedDomains.length > 0 || unshared.length > 0 || fields.includes("cron");
+    const isOtherServer = nameServer(site) !== nameServer(changed);
+    const mayInterrupt = isOtherServer || droppedDomains.length > 0 || unshared.length > 0 || fields.includes("cron");
     const changes = fields.map((field) => ({ field, have: before[field] || null, want: after[field] || noEntries }));
     return {
       summary: joinSentences(
@@ -114,6 +145,7 @@ export const siteChange = playbook({
         fields.includes("shared") && "Shared folders change with the next deploy.",
         fields.includes("cron") && "Jobs run with all rights of the site, and no copy is made before them.",
         addedProxies.length > 0 && `${joinWithAnd(addedProxies)} may then name the address of any visitor.`,
+        isOtherServer && (await describeServerChange(context, cluster, site, changed)),
         note,
       ),
       ...(mayInterrupt ? addOutage(rollout, `May disrupt ${site.name}.`) : { risk, impact }),
@@ -128,6 +160,8 @@ export const siteChange = playbook({
       const { site } = await loadSite(services, wanted);
       const changed = withSiteOptions(site, wanted);
       if (deepEqual(changed, site)) return { sentence: "Its options stay as they are.", value: site };
+      // `changeServer` saves them, once it has seen the site as it is.
+      if (nameServer(site) !== nameServer(changed)) return { sentence: "Noted its present options.", value: site };
       await services.clusters.changeSite(wanted.cluster, changed);
       return { sentence: "Saved its options in the blueprint.", value: site, changed: 1 };
     });
@@ -145,6 +179,13 @@ export const siteChange = playbook({
         next: needsDeploy ? [deployAgain(cluster, site)] : [],
       };
     };
+    const changed = withSiteOptions(former, wanted);
+    if (nameServer(former) !== nameServer(changed)) {
+      return changeServer(run, wanted.cluster, { former, changed, isChecked: true }, (keep) => {
+        keep();
+        return finish();
+      });
+    }
     return updateSites(run, wanted.cluster, {
       finish,
       undo: () => services.clusters.changeSite(wanted.cluster, former),

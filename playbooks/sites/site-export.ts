@@ -7,6 +7,7 @@ import { playbook } from "../../src/core/run/playbook.ts";
 import { completeSite, isWordPressCron } from "../../src/core/settings/site-app.ts";
 import type { SiteExport } from "../../src/features/hosting/sites/ops/site-copy.ts";
 import { joinLines } from "../steps/join-text.ts";
+import { lacksFallback } from "./steps/change-server.ts";
 import { describeFurtherDumps } from "./steps/further-databases.ts";
 import { requireExactDumpOnWeb } from "./steps/require-exact-dump.ts";
 import { packSite } from "./steps/site-copies.ts";
@@ -20,7 +21,11 @@ export function describeExport(site: HostedSite): SiteExport {
   const jobs = cron.filter(({ run }) => !isWordPressCron(run));
   return {
     pages: documentRoot,
+    ...(lacksFallback(site) && { lacksFallback: true }),
     besides: [
+      ...(site.server === "apache"
+        ? ["Apache with the modules that its .htaccess files use: a2enmod rewrite headers expires"]
+        : []),
       ...jobs.map(({ schedule, run }) => `cron, in UTC: ${schedule} ${run.join(" ")}`),
       ...workers.map(({ run, count }) => `${describeWorkerCount(count)}: ${run.join(" ")}`),
       ...Object.entries(php).map(([name, value]) => `php.ini: ${name} = ${String(value)}`),

@@ -1,14 +1,21 @@
 import { z } from "zod";
 import { ClusterName, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { siteDatabase, SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
-import { playbook, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
+import { formatSiteOptions, ServerOption } from "../../src/core/settings/site-options.ts";
+import { isManagedInFile } from "../../src/core/cluster/configured-sites.ts";
+import { OpsError } from "../../src/core/util/errors.ts";
+import type { PlanDetails } from "../../src/core/run/plan.ts";
+import { joinSentences } from "../steps/join-text.ts";
+import { changeServer, describeApache, nameServer } from "./steps/change-server.ts";
+import { chooseServer, findPlannedServer, planServer, type ServerChoice } from "./steps/import-server.ts";
+import { playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { copyDays, riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
 import { siteVersions } from "../../src/features/hosting/sites/ops/site-version.ts";
 import { askWebServer } from "../steps/web/ask-web-server.ts";
 import { describeWrites, describeWrittenFiles } from "./steps/describe-writes.ts";
 import { findFilesCopy } from "./steps/copy-before-commands.ts";
 import { describeArchive, inspectArchive, formatArchiveName } from "./steps/inspect-archive.ts";
-import { replaceSite } from "./steps/replace-site.ts";
+import { replaceSite, type Replacement } from "./steps/replace-site.ts";
 import { findVersion, serveStoredVersion } from "./steps/serve-version.ts";
 import { copyStaysUntil, listSiteCopies } from "./steps/site-copies.ts";
 import { checkDomains } from "./steps/check-domains.ts";
@@ -54,6 +61,9 @@ const input = z.object({
     .describe("dump in the archive, where several fit")
     .meta({ examples: ["mysql/web12.sql"] }),
   address: FormerAddress.optional(),
+  server: ServerOption.optional().describe(
+    "web server of the site from now on; without it, an archive may choose Apache",
+  ),
 });
 type Input = z.infer<typeof input>;
 
@@ -81,12 +91,15 @@ export const siteImport = playbook({
   async plan(context, wanted) {
     const { cluster, site } = await loadSite(context.services, wanted);
     const { from, mode } = wanted;
+    await refuseServerOption(context, wanted, site);
     const name = formatArchiveName(from);
     const retention = `The current version is kept until ${copyStaysUntil(context.services)}.`;
     const changes = siteChanges(cluster, site.name, { field: "content", have: "as it is", want: name });
     if (isVersion(from)) {
       const lostWrites = await describeSwitch(context, cluster, site, from);
-      return { summary: `Switches ${site.name} to version ${from}.${lostWrites} ${retention}`, changes };
+      const summary = `Switches ${site.name} to version ${from}.${lostWrites} ${retention}`;
+      const choice = await chooseServer(context.services, wanted.cluster, site, {}, wanted.server);
+      return addServer(context, cluster, site, choice, { summary, changes });
     }
 
     const copies = await listSiteCopies(context, cluster, site);
@@ -102,36 +115,100 @@ export const siteImport = playbook({
     const lostWrites = isCopy ? await describeWrites(context, cluster, site, { copy: from }) : "";
     const description = describeArchive(contents, site.domains, wanted.address, hasFilesCopy);
     const timing = `The current site stays live until ${mode === "preview" ? "you switch" : "the new one answers"}.`;
-    return {
+    // A copy has run on this site, with its server.
+    const choice = await chooseServer(context.services, wanted.cluster, site, isCopy ? {} : contents, wanted.server);
+    return addServer(context, cluster, site, choice, {
       summary: `Imports ${name} into ${site.name}: ${description}${lostWrites} ${timing} ${retention}`,
       ...(mode !== "preview" && {
         impact: `Visitors of ${site.name} get the imported content instead of the current one.`,
       }),
       changes,
       fingerprint: JSON.stringify([contents.site, contents.database, ...(contents.account ? [contents.account] : [])]),
-    };
+    });
   },
 
   async run(run, wanted) {
     const { cluster, site } = await loadSite(run.services, wanted);
-    const { from, mode } = wanted;
-    if (isVersion(from)) return serveStoredVersion(run, cluster, site, from);
+    const change = findPlannedServer(run, site);
+    if (change === null) return importContent(run, cluster, site, wanted, {});
 
-    const isCopy = await checkIfCopy(run, cluster, site, from);
-    const result = await replaceSite(run, cluster, site, {
-      archive: toArchive(wanted, isCopy),
-      name: formatArchiveName(from),
-      isPreview: mode === "preview",
-      ...(wanted.address !== undefined && { formerDomain: wanted.address }),
-      command: formatCommand(wanted),
-    });
-    if (!result.ok) return result;
-
-    const missingRecords = await checkDomains(run, cluster, site, false);
-    if (missingRecords === "") return result;
-    return { ...result, text: `${result.text ?? ""}\n${missingRecords}`.trim() };
+    const undoOptions = `server=${formatSiteOptions(change.former).server}`;
+    return changeServer(run, wanted.cluster, change, (keep) =>
+      importContent(run, cluster, change.changed, wanted, { undoOptions, beforeSwitch: async () => keep() }),
+    );
   },
 });
+
+async function importContent(
+  run: Run,
+  cluster: Cluster,
+  site: HostedSite,
+  wanted: Input,
+  ofServer: Pick<Replacement, "undoOptions"> & { readonly beforeSwitch?: () => Promise<void> },
+): Promise<HelpfulResult> {
+  const { from, mode } = wanted;
+  if (isVersion(from)) return serveStoredVersion(run, cluster, site, from, ofServer);
+
+  const isCopy = await checkIfCopy(run, cluster, site, from);
+  const result = await replaceSite(run, cluster, site, {
+    archive: toArchive(wanted, isCopy),
+    name: formatArchiveName(from),
+    isPreview: mode === "preview",
+    ...(wanted.address !== undefined && { formerDomain: wanted.address }),
+    command: formatCommand(wanted),
+    ...ofServer,
+  });
+  if (!result.ok) return result;
+
+  const missingRecords = await checkDomains(run, cluster, site, false);
+  if (missingRecords === "") return result;
+  return { ...result, text: `${result.text ?? ""}\n${missingRecords}`.trim() };
+}
+
+/** @throws OpsError `bad_site` if the option `server` would change a site that only `nonet.yaml` changes */
+async function refuseServerOption({ services }: PlanContext, wanted: Input, site: HostedSite): Promise<void> {
+  if (wanted.server === undefined || wanted.server === formatSiteOptions(site).server) return;
+  if (!isManagedInFile(await services.clusters.configured(wanted.cluster), site.name)) return;
+  throw new OpsError({
+    code: "bad_site",
+    message: `${site.name} is described in nonet.yaml, so an import cannot change its server.`,
+    hint: `Set its “server” there, reload Nonet and run /cluster build ${wanted.cluster}. Then import without that option.`,
+  });
+}
+
+/** Adds to a plan what the choice of the server changes, or warns of. */
+async function addServer(
+  context: PlanContext,
+  cluster: Cluster,
+  site: HostedSite,
+  { site: changed, reason, warnings }: ServerChoice,
+  plan: PlanDetails,
+): Promise<PlanDetails> {
+  const warned = { ...plan, ...(warnings.length > 0 && { warnings }) };
+  if (changed.server === site.server) return warned;
+
+  const { changes, note, effects } = await planServer(context, cluster, site, changed);
+  const isOther = nameServer(changed) !== nameServer(site);
+  const live = `The live site gets ${nameServer(changed)} first, because all versions of a site share its server.`;
+  const impact = joinSentences(
+    plan.impact,
+    isOther && live,
+    changed.server === "apache" && describeApache(changed),
+    ...effects,
+  );
+  const back = isOther && `If the live site or the import fails, ${site.name} returns to ${nameServer(site)}.`;
+  return {
+    ...warned,
+    summary: joinSentences(
+      plan.summary,
+      reason || `Sets its server to ${formatSiteOptions(changed).server}.`,
+      back,
+      note,
+    ),
+    ...(impact !== "" && { impact }),
+    changes: [...(plan.changes ?? []), ...changes],
+  };
+}
 
 function checkIfCopy(run: Run, cluster: Cluster, site: HostedSite, from: string): Promise<boolean> {
   const step = { name: "copies", title: `List the copies of ${site.name}`, value: z.boolean() };
@@ -143,7 +220,7 @@ function checkIfCopy(run: Run, cluster: Cluster, site: HostedSite, from: string)
 
 /** Command that repeats this import with the same options. */
 function formatCommand(wanted: Input): string {
-  const options = (["mode", "pages", "database", "address"] as const)
+  const options = (["mode", "pages", "database", "address", "server"] as const)
     .filter((option) => wanted[option] !== undefined)
     .map((option) => `${option}="${wanted[option]}"`);
   return [`/site import ${wanted.cluster} ${wanted.site} "${wanted.from}"`, ...options].join(" ");

@@ -20,6 +20,7 @@ import { askWebServer } from "../steps/web/ask-web-server.ts";
 import { clusterInput, inspection, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { describeSiteBackups } from "../backups/steps/describe-site-backups.ts";
 import { describeCertificates } from "./steps/describe-certificates.ts";
+import { describeServers } from "./steps/describe-unfollowed.ts";
 import { inspectDomains } from "./steps/inspect-domains.ts";
 import { describeMissingSftp, sftpCommand } from "./steps/sftp-command.ts";
 import { findCommit, readReleases, type KnownReleases } from "./steps/site-releases.ts";
@@ -52,6 +53,9 @@ export const siteStatus = inspection({
   },
 });
 
+/** The status of one site always has its button. */
+const maxButtons = 4;
+
 /** First row of a table as one line, without its empty cells and the name of the site. */
 function formatFirstRow(table: InspectionReport["table"]): string {
   const columns = table?.columns ?? [];
@@ -75,7 +79,10 @@ async function describeSites(
   // Problems with certificates tell people to change DNS records, which may affect their mail.
   const mailWarning = certificates.findings.length === 0 ? "" : await describeMailImpact(context, cluster);
   const [lateJobs, pauses] = await Promise.all([findLateJobs(context, cluster), describePauses(context, cluster)]);
-  const visits = await Promise.all(targets.map((target) => visitTarget(context, cluster, target)));
+  const [visits, servers] = await Promise.all([
+    Promise.all(targets.map((target) => visitTarget(context, cluster, target))),
+    describeServers(context, cluster),
+  ]);
   if (visits.length === 0) {
     const message = `${name} has no sites: add one with /site add, or describe it under “sites” in nonet.yaml`;
     return { findings: [createFinding("note", message)], data: { sites: [] } };
@@ -97,7 +104,7 @@ async function describeSites(
     ]),
   };
   return {
-    ...cause,
+    next: [...(cause.next ?? []), ...servers.next].slice(0, maxButtons),
     findings: [
       ...visits.flatMap(({ findings }) => findings),
       ...cause.findings,
@@ -108,6 +115,7 @@ async function describeSites(
     table,
     lines: [
       ...visits.flatMap(describeOtherReleases),
+      ...servers.lines,
       ...(mailWarning === "" ? [] : [mailWarning]),
       `Calls to other services come from: ${outgoingAddresses.join(", ")}`,
       ...(await describeAccess(services, cluster)),
@@ -118,6 +126,7 @@ async function describeSites(
         name: visit.name,
         domain: visit.domain,
         release: visit.release,
+        server: sites.find((one) => one.name === visit.key)?.server ?? "nginx",
         certificate: certificates.describeExpiry(visit.key),
         ...backups.data(visit.name === site.database.name ? singleSiteName : visit.name),
       })),

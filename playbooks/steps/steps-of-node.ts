@@ -35,3 +35,9 @@ export const stepsOfNode = (run: Run, { name: node }: Pick<Node, "name">): Run =
  */
 export const withStepSuffix = (run: Run, suffix: string): Run =>
   renameSteps(run, ({ name }) => ({ name: name + suffix }));
+
+/** Wraps a run so that its steps begin although it was cancelled. */
+export const asCleanup = (run: Run): Run => ({
+  ...renameSteps(run, () => ({})),
+  step: (step, work) => run.step({ ...step, isCleanup: true }, work),
+});

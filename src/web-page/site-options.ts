@@ -11,7 +11,10 @@ const fields: Readonly<Record<keyof SiteOptions, readonly [string, string]>> = {
   php: ["PHP settings", "memory_limit = 256M"],
   shared: ["Folders that releases share", "storage/app"],
   proxies: ["Proxies in front of it: cloudflare, or networks", "cloudflare"],
+  server: ["Web server: nginx, apache, or default, which lets an import choose", "apache"],
 };
+/** The fields that are no lists, and what each means when it is empty. */
+const singleValues: Partial<SiteOptions> = { check: "/", server: "default" };
 const names = Object.keys(fields) as (keyof SiteOptions)[];
 
 /** The options of a site that was added in chat. Saving them starts `/site change`, which shows a plan first. */
@@ -25,7 +28,7 @@ export function optionsForm(
     event.preventDefault();
     const changed = names.flatMap((name) => {
       const value = document.querySelector<HTMLTextAreaElement>(`#option-${name}`)?.value.trim() ?? "";
-      const text = (value || (name === "check" ? "/" : "none")).replaceAll(/["\\]/g, "\\$&");
+      const text = (value || (singleValues[name] ?? "none")).replaceAll(/["\\]/g, "\\$&");
       return value === options[name] ? [] : [`${name}="${text}"`];
     });
     // The qualified name reaches Nonet's own command, also where an extension has the plain one.
@@ -37,7 +40,7 @@ export function optionsForm(
     html`<label for="option-${name}">${fields[name][0]}</label>
       <textarea
         id="option-${name}"
-        rows=${name === "check" ? 1 : 2}
+        rows=${name in singleValues ? 1 : 2}
         placeholder=${fields[name][1]}
         spellcheck="false"
         autocapitalize="off"

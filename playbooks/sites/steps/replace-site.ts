@@ -46,6 +46,8 @@ export interface Replacement {
   readonly isNew?: boolean;
   /** Called when the version has passed its test. If it throws, the version is deleted, and the live site stays. */
   readonly beforeSwitch?: (version: SiteVersion) => Promise<void>;
+  /** Options with which the undo takes back what else the run has changed: `server=nginx`. */
+  readonly undoOptions?: string | undefined;
   /** Former domain of the site, to be replaced in its data. */
   readonly formerDomain?: string;
   /** Command that repeats the replacement. Options can be appended to it. */
@@ -97,7 +99,14 @@ export async function replaceSite(
     return { ok: false, verdict, text: staged.output, next: [{ command, label: "Try again" }] };
   }
 
-  const ready = { site, version, done, text: staged.output, isNew: wanted.isNew ?? false };
+  const ready = {
+    site,
+    version,
+    done,
+    text: staged.output,
+    isNew: wanted.isNew ?? false,
+    undoOptions: wanted.undoOptions,
+  };
   const result = wanted.isPreview
     ? offerPreview(cluster, ready, name, next.key)
     : await serveVersion(run, cluster, web, { ...ready, next });

@@ -7,6 +7,7 @@ import { SiteVersion, siteVersions } from "../../../src/features/hosting/sites/o
 import { previewPath } from "../../../src/features/hosting/sites/desired/site-versions.ts";
 import { joinLines } from "../../steps/join-text.ts";
 import { askWebServer } from "../../steps/web/ask-web-server.ts";
+import { nameServer } from "./change-server.ts";
 import { formatImportCommand } from "./copy-before-commands.ts";
 import { findNode } from "../../steps/load-cluster.ts";
 import { copyStaysUntil } from "./site-copies.ts";
@@ -23,6 +24,8 @@ interface ReadyVersion {
   readonly text?: string;
   /** Whether the site is new, so that there is nothing to go back to. */
   readonly isNew?: boolean;
+  /** Options with which the undo takes back what else the run has changed: `server=nginx`. */
+  readonly undoOptions?: string | undefined;
 }
 
 /** Switches to a version and visits the site from outside. */
@@ -30,7 +33,7 @@ export async function serveVersion(
   run: Run,
   cluster: Cluster,
   web: Node,
-  { site, version, next, done, text = "", isNew = false }: ReadyVersion,
+  { site, version, next, done, text = "", isNew = false, undoOptions }: ReadyVersion,
 ): Promise<HelpfulResult> {
   await switchVersion(run, cluster, web, { site, version, next });
 
@@ -40,7 +43,8 @@ export async function serveVersion(
   const problem = isFine ? "" : `, but ${site.domains[0] ?? ""} ${describeAnswer(answer)}`;
 
   const { name } = cluster.blueprint;
-  const undo = { command: formatImportCommand(cluster, site, before), label: "Undo", isOptional: isFine };
+  const command = [formatImportCommand(cluster, site, before), undoOptions].filter(Boolean).join(" ");
+  const undo = { command, label: "Undo", isOptional: isFine };
   const suggestions: SuggestedCommand[] = [];
   if (!hasPages) suggestions.push({ command: `/site deploy ${name} ${site.name}`, label: "Deploy its code" });
   if (!isFine) suggestions.push({ command: `/site status ${name}`, label: "Check it again" });
@@ -60,17 +64,23 @@ export async function serveVersion(
 /** Result with the link to a preview, and the command that makes it live. */
 export function offerPreview(
   cluster: Cluster,
-  { site, version, text = "" }: Pick<ReadyVersion, "site" | "version" | "text">,
+  { site, version, text = "", undoOptions }: Pick<ReadyVersion, "site" | "version" | "text" | "undoOptions">,
   /** Name in messages: `old.zip`. */
   name: string,
   key: string,
 ): HelpfulResult {
   const address = `https://${site.domains[0] ?? ""}${previewPath(key)}`;
   const command = formatImportCommand(cluster, site, version.name);
+  const live = undoOptions === undefined ? "is unchanged" : `keeps its content, with ${nameServer(site)}`;
   return {
     ok: true,
-    verdict: `${name.replace(/^the /, "The ")} is ready as a preview of ${site.name}; the live site is unchanged`,
-    text: `${text}\nOpen ${address} to see it. It sends no mail and reaches no other service until it goes live.`.trim(),
+    verdict: `${name.replace(/^the /, "The ")} is ready as a preview of ${site.name}; the live site ${live}`,
+    text: joinLines(
+      text.trim(),
+      `Open ${address} to see it. It sends no mail and reaches no other service until it goes live.`,
+      undoOptions !== undefined &&
+        `If you drop the preview, /site change ${cluster.blueprint.name} ${site.name} ${undoOptions} gives the site its former server.`,
+    ),
     next: [{ command, label: "Go live", isOptional: true }],
     manualStep: `look at the preview. If it is right, make it live with ${command}`,
     data: { site: site.name, version: version.name, address },
@@ -101,6 +111,10 @@ export async function serveStoredVersion(
   cluster: Cluster,
   site: HostedSite,
   wanted: string,
+  {
+    beforeSwitch,
+    undoOptions,
+  }: Pick<ReadyVersion, "undoOptions"> & { readonly beforeSwitch?: () => Promise<void> } = {},
 ): Promise<HelpfulResult> {
   const next = await nameVersion(run, cluster, site);
   const step = { name: "version", title: `Find version ${wanted}`, value: SiteVersion };
@@ -113,5 +127,7 @@ export async function serveStoredVersion(
   if (site.source !== undefined) {
     await prepareFiles(run, cluster, web, { site, version, key: next.key, isCopy: false, isStaged: false });
   }
-  return serveVersion(run, cluster, web, { site, version, next, done: `Switched ${site.name} to version ${wanted}` });
+  await beforeSwitch?.();
+  const done = `Switched ${site.name} to version ${wanted}`;
+  return serveVersion(run, cluster, web, { site, version, next, done, undoOptions });
 }

@@ -1,4 +1,4 @@
-import type { z } from "zod";
+import { z } from "zod";
 import { toSingleLine } from "../util/format.ts";
 import { splitWords } from "../command/parser.ts";
 import { OpsError } from "../util/errors.ts";
@@ -6,7 +6,10 @@ import { completeSite } from "./site-app.ts";
 import { HostedSite, readCommand } from "./hosted-site.ts";
 import type { SiteOptions } from "../command/site-view.ts";
 
-export const siteOptionNames = ["domains", "check", "shared", "cron", "commands", "php", "proxies"] as const;
+export const siteOptionNames = ["domains", "check", "shared", "cron", "commands", "php", "proxies", "server"] as const;
+
+/** The `server` of a site as commands take it. `default` leaves it open: nginx, until an import needs Apache. */
+export const ServerOption = z.enum(["nginx", "apache", "default"]);
 
 /** Keyword for an empty list, which is needed because an omitted option keeps its value. */
 export const noEntries = "none";
@@ -24,6 +27,7 @@ export function formatSiteOptions(site: HostedSite): SiteOptions {
       .join("\n"),
     php: Object.entries(php).map(formatPhpSetting).join("\n"),
     proxies: (site.proxies ?? []).join("\n"),
+    server: site.server ?? "default",
   };
 }
 
@@ -107,6 +111,7 @@ const parsers: { readonly [K in keyof SiteOptions]: (text: string) => unknown } 
   commands: (text) => Object.fromEntries(splitEntries(text).map(parseNamedCommand)),
   php: (text) => Object.fromEntries(splitEntries(text).map(parsePhpSetting)),
   proxies: (text) => [...new Set(splitList(text.toLowerCase()))],
+  server: (text) => (text === "default" ? undefined : text),
 };
 
 /**
@@ -122,6 +127,8 @@ export function withSiteOptions(
     const text = options[name];
     if (text !== undefined) changed[name] = parsers[name](text);
   }
+
+  if (changed["server"] === undefined) delete changed["server"];
 
   const parsed = HostedSite.safeParse(changed);
   if (parsed.success) return parsed.data;

@@ -18,3 +18,8 @@ test("an export names what a site has besides its files and database", () => {
   });
   expect(describeExport(site({ app: "wordpress" }))).toEqual({ pages: ".", besides: [] });
 });
+
+test("an export of a site with Apache asks for its modules, and adds no way to index.php that the site lacks here", () => {
+  const besides = [expect.stringContaining("a2enmod rewrite headers expires")];
+  expect(describeExport(site({ server: "apache" }))).toEqual({ pages: ".", besides, lacksFallback: true });
+});

@@ -16,7 +16,12 @@ import { siteCopies, siteDisk, siteFiles, siteIniFolder, locateSiteProgram, site
  * Details of an export for another host: the document root, and notes on what the site needs besides files and
  * database.
  */
-const SiteExport = z.strictObject({ pages: z.string(), besides: z.array(z.string()).readonly() });
+const SiteExport = z.strictObject({
+  pages: z.string(),
+  besides: z.array(z.string()).readonly(),
+  /** Whether no address reaches `index.php` unless the site's own `.htaccess` says so. */
+  lacksFallback: z.boolean().exactOptional(),
+});
 export type SiteExport = z.infer<typeof SiteExport>;
 
 /** Name of a copy: `before-2026-12-21-083112` is made before commands run, and `restored-…` comes from a backup. */
@@ -41,7 +46,10 @@ function buildPackCommand({ path, forOthers, database }: SiteCopy): string[] {
   }
   const command = [locateSiteProgram("pack_site.sh")];
   if (path.endsWith(".sql.gz")) command.push("database");
-  if (forOthers !== undefined) command.push("export", forOthers.pages, ...forOthers.besides);
+  if (forOthers !== undefined) {
+    const options = forOthers.lacksFallback === true ? ["--no-fallback"] : [];
+    command.push("export", ...options, forOthers.pages, ...forOthers.besides);
+  }
   return command;
 }
 

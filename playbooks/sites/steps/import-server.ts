@@ -1,0 +1,84 @@
+/** Which web server a site has after an import, and how the plan says so. The run reads the choice from its plan. */
+import { withThisSite, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import { isManagedInFile } from "../../../src/core/cluster/configured-sites.ts";
+import type { PlannedChange } from "../../../src/core/run/plan.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import type { Services } from "../../../src/core/run/services.ts";
+import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
+import { formatSiteOptions, withSiteOptions } from "../../../src/core/settings/site-options.ts";
+import type { ArchiveInspection } from "../../../src/features/hosting/import/ops/facts/archive-inspection.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+import { firstOf } from "../../steps/load-cluster.ts";
+import type { PlannedRollout } from "../../steps/rollout/plan-rollout.ts";
+import type { ServerChange } from "./change-server.ts";
+import { describeFileEdit, nameUnfollowed } from "./describe-unfollowed.ts";
+import { planSiteUpdate } from "./update-sites.ts";
+
+/** Whether an import may choose: nobody has named a server, and commands can change the site. */
+export const isServerOpen = async (services: Services, cluster: string, site: HostedSite): Promise<boolean> =>
+  site.server === undefined && !isManagedInFile(await services.clusters.configured(cluster), site.name);
+
+export interface ServerChoice {
+  /** The site with its server after the import. */
+  readonly site: HostedSite;
+  /** Why it gets Apache; empty if the archive is not the reason. */
+  readonly reason: string;
+  /** What of the archive will not work with nginx. */
+  readonly warnings: readonly string[];
+}
+
+/** @param option `server` of the command */
+export async function chooseServer(
+  services: Services,
+  cluster: string,
+  site: HostedSite,
+  { unfollowed, guarded }: Partial<Pick<ArchiveInspection, "unfollowed" | "guarded">>,
+  option?: string,
+): Promise<ServerChoice> {
+  const asked = withSiteOptions(site, { server: option });
+  if (asked.server === "apache" || !unfollowed?.count) return { site: asked, reason: "", warnings: [] };
+
+  const lines = `nginx does not follow ${nameUnfollowed(unfollowed)}`;
+  if (await isServerOpen(services, cluster, asked)) {
+    const reason = `${site.name} gets Apache, because ${lines} in the archive.`;
+    return { site: { ...site, server: "apache" }, reason, warnings: [] };
+  }
+  const isInFile = isManagedInFile(await services.clusters.configured(cluster), site.name);
+  const way = isInFile ? describeFileEdit(cluster, site.name) : "For Apache, import it with server=apache.";
+  return {
+    site: asked,
+    reason: "",
+    warnings: [joinSentences(`${site.name} is set to nginx, and ${lines} in the archive.`, guarded, way)],
+  };
+}
+
+/** Plans the other server for a site. Its changes begin with the one that `findPlannedServer` reads. */
+export async function planServer(
+  context: PlanContext,
+  cluster: Cluster,
+  site: HostedSite,
+  changed: HostedSite,
+): Promise<PlannedRollout> {
+  const wanted = { cluster: cluster.blueprint.name, site: site.name };
+  const rollout = await planSiteUpdate(context, wanted, (applied) => withThisSite(applied, changed));
+  const change = { field: "server", have: formatSiteOptions(site).server, want: formatSiteOptions(changed).server };
+  const own: PlannedChange = {
+    node: firstOf(cluster, "web").name,
+    operation: "site",
+    key: site.name,
+    changes: [change],
+  };
+  return { ...rollout, changes: [own, ...rollout.changes] };
+}
+
+/** The change of the server that was approved; `null` without one. */
+export function findPlannedServer(run: Run, site: HostedSite): ServerChange | null {
+  const change = run.coverage?.plan?.changes
+    .flatMap(({ operation, changes }) => (operation === "site" ? changes : []))
+    .find(({ field }) => field === "server");
+  if (change === undefined) return null;
+  const former = withSiteOptions(site, { server: change.have ?? "default" });
+  const changed = withSiteOptions(site, { server: change.want });
+  // The way back to nginx is that of an undo, which the content that it replaces must not block.
+  return { former, changed, isChecked: changed.server === "apache" };
+}
