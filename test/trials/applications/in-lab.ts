@@ -3,6 +3,7 @@ import { createAuthorAtWork } from "./author-at-work.ts";
 import { openLabBrowser } from "./browser.ts";
 import { unpackApplications } from "./debian-packages.ts";
 import { dokuWiki } from "./dokuwiki.ts";
+import { importWithRules } from "./import-with-rules.ts";
 import { phpMyAdmin } from "./phpmyadmin.ts";
 import { resetSite } from "./site-files.ts";
 import { wordPress } from "./wordpress.ts";
@@ -12,6 +13,7 @@ import { withKeys } from "../scenarios/sites.ts";
  * Three applications are installed afresh in the lab. In Chromium, an author of each logs in, uploads,
  * opens a gallery, and keeps editing during these commands. It fails if an author is logged out,
  * a confirmed edit or a picture is missing, or an action fails while no command runs.
+ * Then DokuWiki is imported with its own `.htaccess`, and must have readable addresses.
  */
 const commands = ["/failover lb demo", "/failover db demo", "/node drain demo web2 trial", "/node rejoin demo web2"];
 const applications = [wordPress, dokuWiki, phpMyAdmin];
@@ -44,5 +46,7 @@ export const useApplications = withKeys({ sites }, async (lab) => {
 
   await Promise.all(working.map((author) => author.check()));
   const results = authors.map((author) => author.summarize());
-  return { ok: failed.length === 0 && results.every(({ ok }) => ok), failed, results };
+  const withRules = await importWithRules(lab, debian);
+  const ok = failed.length === 0 && results.every((result) => result.ok) && Object.values(withRules).every(Boolean);
+  return { ok, failed, results, withRules };
 });

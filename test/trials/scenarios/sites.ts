@@ -40,7 +40,8 @@ const shows = (domain: string, words: string, seconds = 10) =>
     ),
   );
 
-async function openSources(lab: LabInUse) {
+/** A server for archives and repositories, which the web servers trust. */
+export async function openSources(lab: LabInUse) {
   const server = await serveSites(await mkdtemp(join(lab.folder, "sites-")), lab.operator);
   for (const web of lab.webs)
     await lab.harness.run(web, "cat >>/etc/ssl/certs/ca-certificates.crt", server.certificate);
