@@ -6,7 +6,8 @@ declare(strict_types=1);
 /** Runs the due jobs of each live site of a network, in a process of its own, so that a site that fails stops no other. */
 function nonet_run_network_cron(string $folder): void {
   global $wpdb;
-  if (!function_exists('is_multisite') || !is_multisite() || !isset($wpdb)) return;
+  // Only a network has the table of sites.
+  if (empty($wpdb->blogs)) return;
   $sites = $wpdb->get_results("SELECT domain, path FROM $wpdb->blogs WHERE archived = '0' AND deleted = 0 AND spam = 0 ORDER BY blog_id");
   foreach ($sites as $site) {
     $request = ['HTTP_HOST' => $site->domain, 'SERVER_NAME' => $site->domain, 'REQUEST_URI' => "{$site->path}wp-cron.php"];
