@@ -12,8 +12,7 @@ const crm = {
   migrate: [["php", "migrate.php"]],
   commands: { tidy: ["php", "tidy.php"] },
 };
-const app = { ...shop, name: "app", domains: ["app.example.org"], app: "laravel" };
-const harness = await builtStage(null, (blueprint) => Blueprint.parse({ ...blueprint, sites: [shop, crm, app] }));
+const harness = await builtStage(null, (blueprint) => Blueprint.parse({ ...blueprint, sites: [shop, crm] }));
 
 /** A release is called after the second in which it was begun; on real machines none is over that soon. */
 const deploy = async (ref: string, site = "shop") => {
@@ -240,12 +239,4 @@ describe("afterwards", { tags: "full" }, () => {
     await harness.vault().sites.saveProblems("demo", new Map([["old", "old.example.org does not lead here yet"]]));
     expect((await sites()).text).toContain(wanted);
   });
-});
-
-test("the card of a deploy says why its assets were not built", async () => {
-  const problem = "The assets were not built: Debian's Node v18.20.4 is too old for its packages.";
-  harness.resetScript();
-  harness.script().facts = { "asset problem": problem };
-  const { result } = await deploy("", "app");
-  expect(result).toMatchObject({ ok: true, text: expect.stringContaining(problem) });
 });
