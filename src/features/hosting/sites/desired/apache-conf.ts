@@ -53,6 +53,8 @@ Listen 127.0.0.1:8443 https
 ServerName localhost:80
 <VirtualHost 127.0.0.1:8443>
   ServerName https://localhost:443
+  # A virtual host does not inherit it.
+  AllowEncodedSlashes NoDecode
   SSLEngine on
   # With this version, nginx resumes a session without a key exchange.
   SSLProtocol TLSv1.2

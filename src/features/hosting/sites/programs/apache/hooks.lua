@@ -98,7 +98,7 @@ local function run_script(r)
   r.notes["nonet-php"], r.err_headers_out["X-Nonet-File"] = SECRET, nil
   if not visit.has_worker then
     -- A status would not do: Apache may only be looking for a folder's index, and would try the next.
-    r.handler, r.filename = "lua-script", HAND_BACK
+    r.handler, r.filename, r.err_headers_out["X-Accel-Redirect"] = "lua-script", HAND_BACK, "@worker"
     return apache2.OK
   end
   php_settings.apply(r, visit.root, settings)

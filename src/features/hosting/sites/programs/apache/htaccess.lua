@@ -1,5 +1,6 @@
 -- Written by Nonet. Reads in .htaccess files what Apache does not tell: PHP's settings, directives that are not available,
 -- and whether all visitors get the same answer.
+-- luacheck: read globals table.unpack
 local sections = require("sections")
 
 local htaccess = {}

@@ -20,10 +20,11 @@ for folder in "${uploads[@]}"; do
 done >"$NONET_RUNTIME/uploads.conf"
 
 # Without -e, Apache would warn of each php_value at each request.
-env -u LISTEN_FDS -u LISTEN_PID /usr/sbin/apache2 -e error -f "$NONET_PROGRAMS/apache.conf" -DFOREGROUND 3>&- 4>&- &
+env -u LISTEN_FDS -u LISTEN_PID /usr/sbin/apache2 -e error -d "$NONET_PROGRAMS" -f "$NONET_PROGRAMS/apache.conf" -DFOREGROUND 3>&- 4>&- &
 apache=$!
 
 # With this signal, Apache finishes the requests that it has.
+# shellcheck disable=SC2317,SC2329
 stop() {
   kill -WINCH "$apache" 2>/dev/null || true
   wait "$apache" || true

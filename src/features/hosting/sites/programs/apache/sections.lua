@@ -1,5 +1,5 @@
 -- Written by Nonet. Says when the lines in a section of .htaccess, such as <IfModule> or <Files>, take effect.
--- luacheck: read globals apache2
+-- luacheck: read globals apache2 table.unpack
 local sections = {}
 
 ---@alias RequestTest fun(r: Request): boolean

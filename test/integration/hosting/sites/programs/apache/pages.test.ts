@@ -333,6 +333,7 @@ describe.runIf(canRunApache)("sites with Apache", { timeout: 60_000 }, () => {
       };
       for (const file of ["", "made.css", "missing.css"]) expect(await ask(file), file).toEqual([204, "@web"]);
       expect(await ask("a.css")).toEqual([200, "plain"]);
+      expect((await shop.ask("/queue/made.css", { method: "HEAD" })).headers["content-type"]).toContain("text/html");
       expect((await shop.run("/queue/made.css")).server["SCRIPT_NAME"]).toBe("/index.php");
       expect((await shop.askWeb("/queue/missing.css")).headers["x-nonet-file"]).toBeUndefined();
     });
