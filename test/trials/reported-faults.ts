@@ -16,7 +16,9 @@ import { sessionAndServiceFaults } from "./reported-faults/session-and-service-f
  * Eight must pass: a wrong page with the usual status goes unnoticed. Each option plays another ten, mostly of that subject.
  * It needs root, nginx and PHP, but no lab.
  *
- * `--differential [--seeds 200] [--seed N] [--release COMMIT] [--patience SECONDS]` instead compares Nonet with one plain nginx.
+ * `--differential [--seeds 200] [--seed N] [--release COMMIT] [--patience SECONDS]` instead compares Nonet with one plain nginx,
+ * and a site with `server: apache` with one plain Apache; `--server nginx` or `apache` plays only one of them.
+ * `--htaccess FOLDER` adds sites: each subfolder has the `.htaccess` and other files of one, and in `paths` what else to ask for.
  * `--release plain` compares that with another plain one, which tests the comparison.
  */
 const { values, positionals: named } = parseArgs({
@@ -29,6 +31,8 @@ const { values, positionals: named } = parseArgs({
     seed: { type: "string" },
     release: { type: "string" },
     patience: { type: "string" },
+    server: { type: "string" },
+    htaccess: { type: "string" },
   },
 });
 if (values.differential === true) process.exit((await runDifferentialTrial(values)) ? 0 : 1);

@@ -47,7 +47,8 @@ export function openClient(server: ComparedServer) {
   return {
     send: (request: DrawnRequest, signal: AbortSignal) =>
       new Promise<ResponseStart>((resolve, reject) => {
-        const { protocol, from, method, path, body } = request;
+        const { from, method, path, body } = request;
+        const protocol = request.protocol === "h2" && server.lacksHttp2 === true ? "https" : request.protocol;
         const headers = { ...request.headers };
         if (body?.chunked === false) headers["content-length"] = String(body.bytes);
         if (protocol === "h2") {

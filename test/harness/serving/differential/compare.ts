@@ -1,4 +1,4 @@
-import { intendedDifferences } from "./intended.ts";
+import { intendedDifferences, intendedWithApache } from "./intended.ts";
 import type { VisitRecord } from "./recorder.ts";
 
 export interface ServingDifference {
@@ -13,11 +13,16 @@ export interface ServingDifference {
 }
 
 /** The codes of what differs unintentionally. After a missed event, or another end or status, the details follow from that. */
-export function listDifferingCodes(plain: VisitRecord["values"], nonet: VisitRecord["values"]): string[] {
+export function listDifferingCodes(
+  plain: VisitRecord["values"],
+  nonet: VisitRecord["values"],
+  hasApache: boolean,
+): string[] {
+  const intended = [...intendedDifferences, ...(hasApache ? intendedWithApache : [])];
   const differing = Object.keys({ ...plain, ...nonet }).filter(
     (code) =>
       plain[code] !== nonet[code] &&
-      !intendedDifferences.some(({ codes, applies }) => codes.test(code) && (applies?.(plain, nonet) ?? true)),
+      !intended.some(({ codes, applies }) => codes.test(code) && (applies?.(plain, nonet) ?? true)),
   );
   const causes = differing.filter((code) => /^(?:event:.*|end|status|runs)$/.test(code));
   return causes.length > 0 ? causes : differing;

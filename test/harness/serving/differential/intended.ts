@@ -52,3 +52,33 @@ export const intendedDifferences: readonly IntendedDifference[] = [
     applies: (plain, nonet) => listVary(plain) === listVary(nonet),
   },
 ];
+
+/** What may differ besides from one plain Apache. */
+export const intendedWithApache: readonly IntendedDifference[] = [
+  { reason: "The visitor's connection ends at nginx.", codes: /^header:(?:server|connection|keep-alive)$/ },
+  { reason: "PHP is told where the values of php_value are.", codes: /^php:PHP_(?:ADMIN_)?VALUE$/ },
+  {
+    reason: "mod_expires counts from the time of the request, and Cache-Control has the same span.",
+    codes: /^header:expires$/,
+    applies: (plain, nonet) => [plain, nonet].every((one) => "header:expires" in one && "header:cache-control" in one),
+  },
+  {
+    reason: "The plain Apache gets no HTTP/2, and the client states the length of a missing body only in HTTP/1.1.",
+    codes: /^php:CONTENT_LENGTH$/,
+    applies: (plain, nonet) => plain["php:CONTENT_LENGTH"] === "0" && nonet["php:CONTENT_LENGTH"] === undefined,
+  },
+  {
+    reason: "The cache fetches a whole page for a HEAD, and so learns that it is empty.",
+    codes: /^header:content-length$/,
+    applies: (plain, nonet) =>
+      plain["php:REQUEST_METHOD"] === "HEAD" &&
+      nonet["header:x-cache"] === "MISS" &&
+      nonet["header:content-length"] === "0",
+  },
+  { reason: "nginx takes its orders out of an answer.", codes: /^header:x-accel-(?:buffering|expires)$/ },
+  {
+    reason: "nginx sends the file that PHP hands over.",
+    codes: /^(?:status|body|header:.*)$/,
+    applies: (plain) => plain["header:x-accel-redirect"] !== undefined,
+  },
+];

@@ -6,18 +6,24 @@ import { domain, workersPerWebServer, writeSite, type ComparedServer, type Serve
 
 /** Nonet's balancer and two web servers. */
 export async function openNonet(
-  { cache, processes, repository }: ServerSetUp,
+  { cache, processes, repository, apache }: ServerSetUp,
   page: string,
   render = renderedFiles,
 ): Promise<ComparedServer> {
-  const site = { name: "shop", domains: [domain], phpWorkers: workersPerWebServer, cache };
+  const site = {
+    name: "shop",
+    domains: [domain],
+    phpWorkers: workersPerWebServer,
+    cache,
+    ...(apache && { server: "apache" }),
+  };
   const further = { name: "blog", domains: ["blog.example.org"], source: { git: "https://git.example.org/blog.git" } };
   const stack = await startStack(
     aCluster({ sites: repository ? [site, further] : [site] }),
     processes,
     renderForLoopback(render),
   );
-  for (const { root } of stack.webs) writeSite(root + ownFiles(site), page);
+  for (const { root } of stack.webs) writeSite(root + ownFiles(site), page, apache);
   return {
     http: stack.balancer.http,
     https: stack.balancer.https,

@@ -1,11 +1,12 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pollUntil } from "../../poll-until.ts";
 import { throwawayPem } from "../../rendered-files.ts";
 import { freePort } from "../../nodes/sshd.ts";
+import { renderPlainApache } from "./plain-apache.ts";
 import { allWorkers, domain, writeSite, type OpenComparedServer } from "./server.ts";
 
 /** The usual front controller, with Nonet's limits for uploads and for the headers of an answer. */
@@ -49,12 +50,13 @@ const renderPool = (folder: string): string => `[global]
 error_log = ${folder}/php.log
 [www]
 listen = ${folder}/php.sock
+listen.mode = 0666
 pm = static
 pm.max_children = ${allWorkers}
 `;
 
-/** One nginx with PHP-FPM, and as many workers as Nonet's web servers have together. */
-export const openPlainServer: OpenComparedServer = async ({ processes }, page) => {
+/** One nginx or Apache with PHP-FPM, and as many workers as Nonet's web servers have together. */
+export const openPlainServer: OpenComparedServer = async ({ processes, apache }, page) => {
   await using owner = new AsyncDisposableStack();
   const folder = mkdtempSync(join(tmpdir(), "plain-"));
   owner.defer(() => rmSync(folder, { recursive: true, maxRetries: 5 }));
@@ -68,11 +70,19 @@ export const openPlainServer: OpenComparedServer = async ({ processes }, page) =
   };
   const http = await freePort();
   const https = await freePort();
-  writeSite(join(folder, "site"), page);
+  writeSite(join(folder, "site"), page, apache);
   writeFileSync(join(folder, "site.pem"), throwawayPem());
-  start(renderNginx(folder, processes, http, https), "nginx", "-c");
+  chmodSync(folder, 0o755);
+  if (apache === undefined) start(renderNginx(folder, processes, http, https), "nginx", "-c");
+  else start(renderPlainApache(folder, http, https), "apache2", "-DFOREGROUND", "-f");
   start(renderPool(folder), "php-fpm8.2", "-F", "-R", "-y");
   await pollUntil("the plain server runs", () => ["pid", "php.sock"].every((file) => existsSync(join(folder, file))));
   const running = owner.move();
-  return { http, https, listTroubles: () => Promise.resolve([]), [Symbol.asyncDispose]: () => running.disposeAsync() };
+  return {
+    http,
+    https,
+    lacksHttp2: apache !== undefined,
+    listTroubles: () => Promise.resolve([]),
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
+  };
 };

@@ -8,13 +8,21 @@ import { openRecorder } from "./recorder.ts";
 import { listScenes, rushMs, type TrafficScene } from "./scenes.ts";
 import type { OpenComparedServer, ServerSetUp } from "./server.ts";
 
-const setUps: readonly ServerSetUp[] = [12, 13].flatMap((debian) =>
+const nginxSetUps: readonly ServerSetUp[] = [12, 13].flatMap((debian) =>
   [false, true].flatMap((repository) =>
     [1, 4].flatMap((processes) => [false, true].map((cache) => ({ cache, processes, repository, debian }))),
   ),
 );
 
-async function openSide(open: OpenComparedServer, setUp: ServerSetUp, patienceMs: number) {
+const frontController = {
+  ".htaccess": "RewriteEngine On\nRewriteCond %{REQUEST_FILENAME} !-f\nRewriteRule ^ index.php [L]\n",
+};
+const setUpsByServer = {
+  nginx: nginxSetUps,
+  apache: nginxSetUps.map((setUp) => ({ ...setUp, apache: frontController })),
+};
+
+export async function openSide(open: OpenComparedServer, setUp: ServerSetUp, patienceMs: number) {
   await using owner = new AsyncDisposableStack();
   const director = owner.use(await openDirector());
   const path = process.env["PATH"];
@@ -60,7 +68,7 @@ async function* playSeed(
           `The plain server failed in ${name}, so it cannot judge: ${JSON.stringify([visit.request, values])}`,
         );
       const others = actual.records[at]?.values ?? {};
-      for (const code of listDifferingCodes(values, others))
+      for (const code of listDifferingCodes(values, others, setUp.apache !== undefined))
         yield { code, seed, scene, plain: values[code], nonet: others[code], input: { ...setUp, ...visit } };
     }
     for (const trouble of actual.troubles)
@@ -76,7 +84,9 @@ export async function* playSeeds(
   seeds: readonly number[],
   open: OpenComparedServer,
   patienceMs = 10_000,
+  server: keyof typeof setUpsByServer = "nginx",
 ): AsyncGenerator<ServingDifference> {
+  const setUps = setUpsByServer[server];
   for (const [at, setUp] of setUps.entries()) {
     const own = seeds.filter((seed) => seed % setUps.length === at);
     if (own.length === 0) continue;

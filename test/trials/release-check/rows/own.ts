@@ -15,7 +15,7 @@ export const own: Section = {
       name: "plain-server",
       happens: "the same requests go to Nonet and to plain nginx",
       holds: "only intended differences",
-      minutes: 1,
+      minutes: 2,
       play: ["reported-faults", "--differential", "--seeds", "50"],
     },
     {

@@ -2,6 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { formatDifference } from "../../../../harness/serving/differential/compare.ts";
 import { openNonet } from "../../../../harness/serving/differential/nonet-server.ts";
+import { ownRulesFolder, playRules } from "../../../../harness/serving/differential/play-rules.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import { playSeeds } from "../../../../harness/serving/differential/play-seeds.ts";
 import { canServe } from "./load/busy-sites.ts";
 
@@ -12,3 +14,19 @@ describe.runIf(canServe)("Nonet beside one plain nginx", () => {
     expect(differences.map(formatDifference)).toEqual([]);
   });
 });
+
+describe.runIf(canServe && present("apache2"))(
+  "a site with Apache beside one plain Apache",
+  { timeout: 180_000 },
+  () => {
+    it.for([2, 13])("serves the same in set-up %i", async (seed) => {
+      const differences = await Array.fromAsync(playSeeds([seed, seed + 16], openNonet, undefined, "apache"));
+      expect(differences.map(formatDifference)).toEqual([]);
+    });
+
+    it("follows .htaccess in the same way", async () => {
+      const differences = await Array.fromAsync(playRules(ownRulesFolder, openNonet));
+      expect(differences.map(formatDifference)).toEqual([]);
+    });
+  },
+);
