@@ -24,7 +24,7 @@ export interface Contender extends AsyncDisposable {
   readonly name: string;
   readonly url: string;
   readonly urlWithoutTls: string;
-  readonly pidFiles: Readonly<Record<"balancer" | "web" | "php", readonly string[]>>;
+  readonly pidFiles: Readonly<Record<"balancer" | "web" | "php", readonly string[]> & { apache?: readonly string[] }>;
   /** Sends `SIGSTOP` to the PHP of the last web server. */
   freezePhp(): void;
 }

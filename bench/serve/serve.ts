@@ -4,16 +4,17 @@ import { join } from "node:path";
 import { hasCommit } from "../../test/harness/update/old-version.ts";
 import { renderPng } from "../../src/render/pictures/draw.ts";
 import { repository } from "../results.ts";
-import { baselineCommit, loadBaseline, openNonet } from "./nonet.ts";
+import { baselineCommit, loadBaseline, openNonet, openNonetWithApache } from "./nonet.ts";
 import { drawOverload } from "./overload-chart.ts";
 import { openHaproxy, openPlainNginx } from "./plain.ts";
 import { wordPressTheme } from "./sites.ts";
-import { measuredPages, measureSpeed } from "./speed.ts";
+import { measuredPages, measureSpeed, wordPressPage } from "./speed.ts";
 import { hiddenFaults, measureOverload, measureSickServer, plainFaults, type OverloadLine } from "./trouble.ts";
 
 const packages = [
   "wrk",
   "haproxy",
+  "apache2-bin",
   "nginx",
   "libnginx-mod-http-lua",
   "php8.2-fpm",
@@ -22,7 +23,7 @@ const packages = [
   "wordpress",
   `wordpress-theme-${wordPressTheme}`,
 ];
-const parts = [...measuredPages.map(({ name }) => name), "overload", "sick", "relapse"];
+const parts = [...measuredPages.map(({ name }) => name), "apache", "overload", "sick", "relapse"];
 const fullRun = { rounds: 9, multiples: [0.5, 1, 2, 5], rushSeconds: 20, faultSeconds: 20 };
 const quickRun = { rounds: 1, multiples: [5], rushSeconds: 6, faultSeconds: 6 };
 
@@ -39,6 +40,8 @@ async function* measureParts(chosen: readonly string[], isQuick: boolean): Async
   if (baseline.length === 0) yield { skipped: `the comparison with commit ${baselineCommit}, which this clone lacks` };
   for (const page of measuredPages.filter(({ name }) => chosen.includes(name)))
     yield* await measureSpeed([openPlainNginx, openNonet, ...baseline], page, rounds);
+  if (chosen.includes("apache"))
+    yield* await measureSpeed([openNonet, openNonetWithApache], { ...wordPressPage, name: "apache" }, rounds);
 
   const all = [openNonet, openHaproxy, openPlainNginx, ...baseline];
   if (chosen.includes("overload")) {

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pollUntil } from "../../test/harness/poll-until.ts";
@@ -59,6 +59,12 @@ wp_install('Blog', 'admin', 'admin@${domain}', true);
 $wp_rewrite->set_permalink_structure('/%postname%/');
 flush_rewrite_rules(false);`;
 
+const frontController = `RewriteEngine On
+RewriteCond %{REQUEST_FILENAME} !-f
+RewriteCond %{REQUEST_FILENAME} !-d
+RewriteRule . /index.php [L]
+`;
+
 /** As cron does on a web server, for the rules of .htaccess files. */
 export function closeFolders(folder: string): void {
   execFileSync("php", [join(repository, "src/features/hosting/sites/programs/close_folders.php"), folder]);
@@ -76,6 +82,9 @@ export async function openWordPress(owner: AsyncDisposableStack): Promise<string
   await pollUntil("MariaDB listens", () => existsSync(socket));
   execFileSync("mariadb", ["--no-defaults", `--socket=${socket}`, "--execute=CREATE DATABASE blog"]);
   execFileSync("php", ["-r", wordPressInstallation], { cwd: folder });
+  // As its own .htaccess does at a host with Apache.
+  writeFileSync(join(folder, ".htaccess"), frontController);
   closeFolders(folder);
+  chmodSync(root, 0o755);
   return folder;
 }

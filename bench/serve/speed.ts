@@ -18,32 +18,37 @@ interface MeasuredPage {
 /** A round is short enough for the other contenders to keep their idle connections. */
 const small = { text: smallBody, round: { connections: 16, seconds: 2 }, openSite: createSmallSite };
 
+export const wordPressPage: MeasuredPage = {
+  name: "wordpress",
+  path: "/hello-world/",
+  text: "This is your first post",
+  cache: false,
+  // Pages that are unfinished at the end do not count, so few may be under way.
+  round: { connections: 4, seconds: 3 },
+  openSite: openWordPress,
+};
+
 export const measuredPages: readonly MeasuredPage[] = [
   { ...small, name: "file", path: "/style.css" },
   { ...small, name: "cached", path: "/products/tea", cache: true },
   { ...small, name: "php", path: "/products/tea" },
   { ...small, name: "post", path: "/line.php", text: "one line", round: { ...small.round, form: "a=1" } },
-  {
-    name: "wordpress",
-    path: "/hello-world/",
-    text: "This is your first post",
-    cache: false,
-    // Pages that are unfinished at the end do not count, so few may be under way.
-    round: { connections: 4, seconds: 3 },
-    openSite: openWordPress,
-  },
+  wordPressPage,
 ];
 
 const readWords = (file: string): string[] => readFileSync(file, "utf8").match(/\S+/g) ?? [];
 const listChildren = (pid: string): string[] => readWords(`/proc/${pid}/task/${pid}/children`);
+const listDescendants = (pid: string): string[] =>
+  listChildren(pid).flatMap((child) => [child, ...listDescendants(child)]);
 
 /** As in a cluster, the balancer shares no processor with the web servers. */
-function assignProcessors({ pidFiles: { balancer, web, php } }: Contender): void {
-  for (const [processor, files] of [balancer, [...web, ...php]].entries()) {
-    const assign = (pid: string) => spawnSync("taskset", ["--pid", "--cpu-list", String(processor), pid]);
+function assignProcessors({ pidFiles: { balancer, web, php, apache = [] } }: Contender): void {
+  for (const [processor, files] of [balancer, [...web, ...php, ...apache]].entries()) {
+    const assign = (pid: string) =>
+      spawnSync("taskset", ["--all-tasks", "--pid", "--cpu-list", String(processor), pid]);
     for (const master of files.flatMap(readWords)) {
       if (assign(master).status !== 0) throw new Error("This benchmark needs the processors 0 and 1.");
-      listChildren(master).forEach(assign);
+      listDescendants(master).forEach(assign);
     }
   }
 }

@@ -6,7 +6,7 @@ const servers = ["Nonet", "HAProxy", "plain nginx"];
 /** The main figures of `bench serve`. */
 export function formatServingTables({ lines, machine }: Result): string {
   const pages = lines
-    .filter((line) => "page" in line && line["server"] === "Nonet")
+    .filter((line) => "page" in line && line["server"] === "Nonet" && line["page"] !== "apache")
     .map((line) => ["page", "per_s", "p99_ms", "of_plain"].map((name) => String(line[name])));
   const ofGet = lines.find((line) => "of_get" in line && line["server"] === "Nonet")?.["of_get"];
   const describeLoad = (line: Line) =>

@@ -10,6 +10,9 @@ type StartProgram = (key: string, program: string, ...words: string[]) => unknow
 /** Where the harness keeps what a web server has in the journal of a site's Apache. */
 export const locateApacheLog = (root: string, site: string): string => `${root}/var/log/${site}-apache.log`;
 
+/** A file with the id of the process that runs a site's Apache for visitors. */
+export const locateApachePid = (root: string, site: string): string => `${root}/run/site-${site}-apache-pages.pid`;
+
 /**
  * Does for both Apaches of a site what systemd does by their units: it holds the sockets, and starts each at its first request, as
  * the site's user and in a network of its own. The folders of the sandbox are not imitated.
@@ -37,7 +40,7 @@ export async function startApaches(root: string, site: HostedSite, start: StartP
     const asUser = `setpriv --reuid ${number} --regid ${number} --clear-groups --pdeathsig TERM`;
     const service = `ip link set lo up && TMPDIR=${home}/tmp exec ${asUser} ${readValues("service", "ExecStart").join("")}`;
     const activate = `systemd-socket-activate ${sockets.map((socket) => `-l ${socket}`).join(" ")}`;
-    const command = `exec unshare --net --ipc ${activate} sh -c '${service}' >>${locateApacheLog(root, site.name)} 2>&1`;
+    const command = `echo $$ >${root}/run/${unit}.pid; exec unshare --net --ipc ${activate} sh -c '${service}' >>${locateApacheLog(root, site.name)} 2>&1`;
     start(unit, "sh", "-c", command);
     await pollUntil(`${unit} listens`, () => sockets.every((socket) => existsSync(socket)));
   }

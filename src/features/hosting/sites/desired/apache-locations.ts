@@ -54,6 +54,7 @@ ${php === null ? "" : wakePhp(php)}      proxy_pass $visitor_scheme://${nameUpst
       proxy_set_header X-Nonet-Root $real_root;
       proxy_set_header X-Nonet-Database $version_database;
       proxy_set_header X-Nonet-Handed-Over "";
+      proxy_set_header X-Nonet-Ticket "";
       # Replaces the list of the http block, so that X-Accel-Redirect is followed.
       proxy_ignore_headers Vary;
     }
