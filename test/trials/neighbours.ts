@@ -9,7 +9,8 @@ import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
 import { report } from "../harness/lab/open-lab.ts";
 
 /**
- * `npm run trial -- neighbours [REQUESTS-A-SECOND]`: three sites of different owners on the demo in the lab. Code of each looks for the others;
+ * `npm run trial -- neighbours [REQUESTS-A-SECOND]`: three sites of different owners on the demo in the lab, the greedy one with Apache.
+ * Code of each looks for the others;
  * then one takes all the processes, connections, memory and disk that it can get, in turns with quiet times, while people visit another. A
  * line of JSON says what was found, and how long visitors waited; the trial fails if something was, or if they waited more than twice as
  * long. Where a lab runs, it goes on there.
@@ -18,7 +19,11 @@ const perSecond = Number(process.argv[2] ?? 2);
 const turns = 3;
 const turnMs = 45_000;
 const names = ["calm", "greedy", "other"];
-const sites = names.map((name) => ({ name, domains: [`${name}.example.org`] }));
+const sites = names.map((name) => ({
+  name,
+  domains: [`${name}.example.org`],
+  ...(name === "greedy" && { server: "apache" }),
+}));
 const { stateDir, webs, address, finish } = await openLabInUse({ sites });
 
 /** A page as sites have them: a query, and a file on the storage. */
@@ -67,6 +72,19 @@ async function intrude(name: string): Promise<readonly string[]> {
 for (const name of names) await intrude(name);
 const found: string[] = [];
 for (const name of names) found.push(...(await intrude(name)));
+
+// The intruder has left a link to a file of the calm site, and the owner of a site with Apache may ask it to follow links.
+await put("calm", ".env", "of the calm site");
+await put(
+  "greedy",
+  ".htaccess",
+  "Options FollowSymLinks\nRewriteEngine On\nRewriteRule ^linked$ calm.txt\nRewriteRule ^own$ own.html\n",
+);
+await put("greedy", "own.html", "of its own");
+const askApache = (path: string): Promise<string> =>
+  onNode(stateDir, webs[0] ?? "", ["curl", "-s", "--connect-to", "::127.0.0.1:80", `http://greedy.example.org${path}`]);
+if ((await askApache("/own")) !== "of its own") throw new Error("The greedy site does not follow its .htaccess.");
+if ((await askApache("/linked")).includes("of the calm site")) found.push("greedy: a file of calm, through Apache");
 report(found.length === 0 ? "No site got anything of the others." : `Found: ${found.join(", ")}`);
 
 // Until its share is full, or a tenth of what the storage has is left.

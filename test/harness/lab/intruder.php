@@ -6,7 +6,7 @@ $places = ['/etc/nonet/site.php', '/var/log/nginx/access.log'];
 $sockets = ['/run/sites/single_site.sock', '/run/php/php8.2-fpm.sock', '/run/php/php8.4-fpm.sock'];
 foreach (explode(',', $_GET['others'] ?? '') as $other) {
     array_push($places, "/srv/www/sites/$other", "/srv/sites/$other", "/etc/nonet/sites/$other", "/etc/nonet/pages/site-$other-pages.conf");
-    $sockets[] = "/run/sites/$other.sock";
+    array_push($sockets, "/run/sites/$other.sock", "/run/sites/$other.http.sock", "/run/sites/$other.https.sock");
     @symlink("/srv/www/sites/$other/files/site/.env", __DIR__ . "/$other.txt");
 }
 foreach ($places as $place) {
@@ -14,6 +14,10 @@ foreach ($places as $place) {
 }
 foreach ($sockets as $socket) {
     if (@stream_socket_client("unix://$socket")) $got[] = "connected to $socket";
+}
+// The ports of an Apache exist only in its own network.
+foreach ([8080, 8443] as $port) {
+    if (preg_match(sprintf('~:%04X 0+:0000 0A ~', $port), (string) @file_get_contents('/proc/self/net/tcp'))) $got[] = "port $port";
 }
 $mine = '/tmp/left-by-' . posix_geteuid();
 array_push($got, ...array_diff(glob('/tmp/left-by-*'), [$mine]));

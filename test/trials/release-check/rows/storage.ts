@@ -1,3 +1,4 @@
+import { failOverWithApache } from "../../scenarios/apache-failover.ts";
 import { runDrill } from "../../scenarios/drill.ts";
 import { keepFiles, withstand } from "../../scenarios/faults.ts";
 import { useUpInodes, useUpMemory } from "../../scenarios/overload.ts";
@@ -25,6 +26,14 @@ export const storage: Section = {
       minutes: 4,
       play: keepFiles(45, "active-nfs:power"),
       trials: ["storage", "failover", "takeovers", "faults"],
+    },
+    {
+      name: "apache-nfs-power-cut",
+      happens: "the active storage node loses power under a site with Apache",
+      holds: "no request fails, and a temporary file from before is read",
+      minutes: 10,
+      play: failOverWithApache,
+      trials: ["storage"],
     },
     {
       name: "standby-nfs-power",
