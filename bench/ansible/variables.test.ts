@@ -59,6 +59,7 @@ test("everything that nodes are asked for reaches Ansible, but for what containe
     "web: created folder /srv/www/site/public",
     "web: database row status",
     "web: directory /srv/www/.sessions",
+    "web: directory /srv/www/.tmp",
     "web: file /srv/www/nonet-status.txt",
     "web: folder in view site-single_site-pages.service",
     "web: mount options storage",

@@ -40,6 +40,7 @@ export const HostedSites = z
           cache: true,
           proxies: ["cloudflare"],
           phpWorkers: 20,
+          server: "apache",
         },
       ],
     ],
