@@ -10,10 +10,11 @@ import { report } from "../harness/lab/open-lab.ts";
 
 /**
  * `npm run trial -- neighbours [REQUESTS-A-SECOND]`: three sites of different owners on the demo in the lab, the greedy one with Apache.
- * Code of each looks for the others;
- * then one takes all the processes, connections, memory and disk that it can get, in turns with quiet times, while people visit another. A
- * line of JSON says what was found, and how long visitors waited; the trial fails if something was, or if they waited more than twice as
- * long. Where a lab runs, it goes on there.
+ * Code of each looks for the others. Then one takes all the processes, connections, memory and disk that it can get, in turns with
+ * quiet times, while people visit another. A line of JSON says what was found, and how long visitors waited.
+ * The trial fails if something was found, if a request failed, or if visitors waited more than twice as long. That last figure is
+ * judged only where the sites' shares of the processor take effect, which needs version 2 of control groups.
+ * Where a lab runs, it goes on there.
  */
 const perSecond = Number(process.argv[2] ?? 2);
 const turns = 3;
@@ -57,8 +58,9 @@ const put = (name: string, file: string, text: string): Promise<string> =>
     ["sh", "-euc", `cd ${ownFiles({ name })}; cat >${file}; chown site-${name}: ${file}`],
     text,
   );
-for (const name of ["calm", "other"]) await put(name, "index.php", calmPage);
-await put("greedy", "index.php", greedyPage);
+for (const name of names) await put(name, "index.php", calmPage);
+// As the home page, health checks would ask for it in the quiet times too.
+await put("greedy", "take.php", greedyPage);
 
 /** What code of each site gets of the others on the first web server; the second time, each has left there what it can. */
 async function intrude(name: string): Promise<readonly string[]> {
@@ -111,7 +113,7 @@ const quiet: Visits[] = [];
 const crowded: Visits[] = [];
 for (let turn = 0; turn < turns; turn += 1) {
   quiet.push(await measure());
-  const stop = startVisitors(urls, 3, { host: "greedy.example.org" });
+  const stop = startVisitors([`https://${address}/take.php`], 3, { host: "greedy.example.org" });
   // Until all that it can get is taken.
   await setTimeout(5000);
   crowded.push(await measure());
@@ -126,6 +128,16 @@ const middle = (visits: readonly Visits[]): number =>
 const ratio = Math.round((middle(crowded) / middle(quiet)) * 100) / 100;
 const failed = [...quiet, ...crowded].reduce((sum, visits) => sum + countFailed(visits), 0);
 const p95Ms = { quiet: middle(quiet), crowded: middle(crowded), ratio };
-console.log(JSON.stringify({ trial: "neighbours", found, p95Ms, failed, at: new Date().toISOString() }));
-if (found.length > 0 || failed > 0 || ratio > 2) process.exitCode = 1;
+const weights = await onNode(stateDir, webs[0] ?? "", [
+  "find",
+  "/sys/fs/cgroup",
+  "-maxdepth",
+  "3",
+  "-name",
+  "cpu.weight",
+]);
+const hasShares = weights.includes("sites-greedy.slice");
+if (!hasShares) report("The sites' shares of the processor have no effect in this lab, so the ratio is not judged.");
+console.log(JSON.stringify({ trial: "neighbours", found, p95Ms, hasShares, failed, at: new Date().toISOString() }));
+if (found.length > 0 || failed > 0 || (hasShares && ratio > 2)) process.exitCode = 1;
 await finish();
