@@ -83,7 +83,8 @@ test("in a rush during a sale, alert and capacity card offer more servers until 
   await order(stage, "/cluster scale demo web 3 for 3d");
   const end = await readBookedEnd(stage.bot.services, "demo");
   Object.assign(stage.world.load, { busy: 25, freeMb: 100 });
-  await stage.pass(10, 20);
+  // After the run, all periodic checks are due, and the sites have to wait for their turns.
+  await stage.pass(15, 20, () => stage.list("load").length > 0);
   const [offer] = (await stage.type("/cluster capacity demo")).next ?? [];
   expect(offer?.command).toMatch(/^\/cluster scale demo web 5 until 2027-03-13 /);
   expect(stage.list("load")[0]?.next[0]).toEqual(offer);

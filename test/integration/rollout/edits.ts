@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { Blueprint } from "../../../src/core/cluster/cluster.ts";
+import { ConfiguredBlueprint } from "../../../src/core/cluster/blueprint.ts";
 import { sftpUserExample } from "../../../src/core/settings/sftp-user.ts";
 
 type Keys = Record<string, unknown>;
@@ -90,7 +90,7 @@ function listLeaves(schema: Schema, path: readonly string[]): [key: string, valu
 
 /** A new value for every key of a cluster's schema. A list of objects counts as its first one. */
 export const edits = new Map(
-  listLeaves(z.toJSONSchema(Blueprint, { io: "input", unrepresentable: "any" }) as Schema, []).filter(
+  listLeaves(z.toJSONSchema(ConfiguredBlueprint, { io: "input", unrepresentable: "any" }) as Schema, []).filter(
     ([key]) => !uneditable.includes(key),
   ),
 );

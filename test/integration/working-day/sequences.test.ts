@@ -16,7 +16,8 @@ test("sequences are drawn from every command that changes a cluster and leaves i
     .filter(({ playbook }) => playbook !== undefined && playbook.risk !== "read")
     .map(({ name }) => name)
     .filter((name) => !commandLines.some((line) => line.startsWith(`/${name} `)));
-  expect(missing).toEqual(["cluster destroy", "cluster restore"]);
+  // These replace or delete all machines. test/integration/region plays those about regions in any order.
+  expect(missing).toEqual(["cluster delete-retired", "cluster destroy", "cluster restore", "failover region"]);
 });
 
 test("a printed sequence can be played again", () => {

@@ -14,6 +14,7 @@ const listVary = (values: RecordedValues): string =>
 
 /** All that may differ. The scenes reach no rate limit, and ask for no page again that the cache may answer with. */
 export const intendedDifferences: readonly IntendedDifference[] = [
+  { reason: "PHP that a page starts finds the settings of its site.", codes: /^php:PHP_INI_SCAN_DIR$/ },
   { reason: "The balancer names the visitor.", codes: /^php:HTTP_X_(?:REAL_IP|FORWARDED_FOR|FORWARDED_PROTO)$/ },
   {
     reason: "Each connection has its own protocol, framing and time.",

@@ -146,7 +146,11 @@ it("completes commands and options that the person may use", async () => {
     (await complete(visitor, line)).items.map(({ value }) => value);
   const alice = await signedIn("U0ALICE");
   const carol = await signedIn("U0CAROL");
-  expect(await values(alice, "/cluster de")).toEqual(["/cluster delete-copies ", "/cluster destroy "]);
+  expect(await values(alice, "/cluster de")).toEqual([
+    "/cluster delete-copies ",
+    "/cluster delete-retired ",
+    "/cluster destroy ",
+  ]);
   expect(await values(carol, "/cluster de")).toEqual([]);
   expect(await values(alice, "cluster li")).toEqual(["/cluster list"]);
   expect(await complete(alice, "/cluster build ")).toMatchObject({ from: 15, items: [{ value: "demo " }] });

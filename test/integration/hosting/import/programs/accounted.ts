@@ -68,5 +68,9 @@ function expectPlaced(place: string, content: Buffer | null): void {
   const file = [place, `${place}.old`].find((path) => lstatSync(path, { throwIfNoEntry: false }) !== undefined);
   expect(file, `${place} is there`).toBeDefined();
   if (content === null || settingsFile.test(place)) return;
-  expect(readFileSync(file ?? place).equals(content), `${place} is as it was packed`).toBe(true);
+  // The cluster has its own values for the database's account and the site's secret.
+  const dropVariables = (rules: Buffer) =>
+    rules.toString("latin1").replaceAll(/^SetEnv (?:DB_\w+|SITE_SECRET) .*\n/gm, "");
+  const packed = place.endsWith("/.htaccess") ? Buffer.from(dropVariables(content), "latin1") : content;
+  expect(readFileSync(file ?? place).equals(packed), `${place} is as it was packed`).toBe(true);
 }

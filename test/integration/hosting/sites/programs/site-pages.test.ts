@@ -141,7 +141,7 @@ test.runIf(canServe)("what .htaccess closed is closed, also for PHP, and opens w
     "intern/.htaccess": "AuthType Basic\nRequire valid-user",
     "intern/prices.txt": "secret",
   });
-  expect(follow()).toBe("closed/a/b/error.log\nclosed/intern\nclosed/xmlrpc.php\n");
+  expect(follow()).toBe("closed/a/b/error.log\nclosed/intern\nclosed/xmlrpc.php\nunfollowed\n");
   const closed = ["/xmlrpc.php", "/xmlrpc.php/a", "/a/b/error.log", "/intern/prices.txt", "/intern/"];
   expect(await Promise.all(closed.map(read))).toEqual(closed.map(() => 403));
   expect(statSync(join(root, "intern")).mode & 0o077).toBe(0);

@@ -50,6 +50,7 @@ export async function openMaintenance(change: Partial<BackupAccess> = {}) {
     services: {
       clock: { now: () => Date.now(), sleep: () => Promise.resolve() },
       vault: { backups: { read: () => Promise.resolve(access) } },
+      clusters: { blueprint: () => Promise.resolve(undefined) },
       snapshots: {
         last: (_: string, kind: string) =>
           Promise.resolve(notes.has(kind) ? { at: "", facts: structuredClone(notes.get(kind)) } : undefined),
