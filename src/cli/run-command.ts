@@ -5,12 +5,12 @@ import { connectConsole, submit, type CommandOutcome } from "../chat/console/cli
 import { liveCard } from "../chat/console/live-card.ts";
 import { terminal } from "../chat/console/prompt.ts";
 import { pluralize } from "../core/util/format.ts";
-import { describeFailure, OpsError, toFailure } from "../core/util/errors.ts";
-import { withOldKeys } from "./deprecated-keys.ts";
+import { OpsError, toFailure } from "../core/util/errors.ts";
+import { toErrorJson, toJson, toJsonText } from "../render/json/result.ts";
 import { serviceError, serviceUser } from "./service/host.ts";
 import { findServiceBot, ownerOf } from "./service/service-bot.ts";
 import { machineOwner, readLogin, socketPath, stateDirOf, demoStateDirs } from "../config/state-dir.ts";
-import { readJsonLayout, toJsonTable } from "./json-table.ts";
+import { readJsonLayout } from "../render/json/table.ts";
 import { type JsonLayout } from "../core/cards/table.ts";
 
 /** `npm run nonet -- '/cluster status demo' [--json] [--as USER] [--yes]`: runs one command; 0 if it succeeded. */
@@ -137,25 +137,4 @@ export async function printJson(
     part = part.next === null ? undefined : Part.parse((await run(part.next)).result.data);
   }
   console.log(`],"ok":true,"verdict":"${pluralize(count, "record")}","next":null}`);
-}
-
-/** JSON that a terminal can show: JSON itself lets half of the control characters and all direction marks through. */
-const toJsonText = (value: unknown): string =>
-  JSON.stringify(value).replaceAll(
-    /[\u007F-\u009F\u061C\u200E\u200F\u202A-\u202E\u2066-\u2069]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
-
-/** One line of JSON for a command that was refused, or got no answer. */
-export function toErrorJson(error: unknown): string {
-  const failure = toFailure(error);
-  return toJsonText({ ok: false, verdict: describeFailure(failure), failure });
-}
-
-/** One line of JSON: all that the command answered, and its data by their own keys. */
-export function toJson({ result }: Pick<CommandOutcome, "result">, layout: JsonLayout = "1"): string {
-  const { ok, verdict, text, diff } = result;
-  const table = result.table && toJsonTable(result.table, layout);
-  const data = withOldKeys(result.data ?? null);
-  return toJsonText({ ok, verdict, table, text, diff, ...(typeof data === "object" ? data : {}) });
 }

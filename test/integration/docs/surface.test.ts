@@ -6,7 +6,7 @@ import { repository } from "../../../scripts/docs/page-files.ts";
 import { resultCard } from "../../../src/app/results.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
-import { toJson } from "../../../src/cli/run-command.ts";
+import { toJson } from "../../../src/render/json/result.ts";
 import { listDeclared } from "./surface/declared.ts";
 import { listExports } from "./surface/exports.ts";
 import { updateSurface } from "./surface/file.ts";

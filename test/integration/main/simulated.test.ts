@@ -15,7 +15,7 @@ import { machineOwner } from "../../../src/config/state-dir.ts";
 import { type DemoEnvironment, demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { toJson } from "../../../src/cli/run-command.ts";
+import { toJson } from "../../../src/render/json/result.ts";
 import { openQuickEnvironment } from "../../harness/bot/quick-environment.ts";
 import { cardLines } from "../../../src/render/terminal.ts";
 

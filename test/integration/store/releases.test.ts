@@ -11,7 +11,7 @@ import { openBot } from "../../../src/bot/bot.ts";
 import { loadConfig } from "../../../src/config/config.ts";
 import { loadEnvFile } from "../../../src/config/env-file.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { toJson } from "../../../src/cli/run-command.ts";
+import { toJson } from "../../../src/render/json/result.ts";
 import { machineOwner, socketPath } from "../../../src/config/state-dir.ts";
 import { cardLines } from "../../../src/render/terminal.ts";
 import { readMasterKey } from "../../../src/store/key.ts";

@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import type { CommandOutcome } from "../../../src/chat/console/client.ts";
-import { printJson, toJson } from "../../../src/cli/run-command.ts";
+import { printJson } from "../../../src/cli/run-command.ts";
+import { toJson } from "../../../src/render/json/result.ts";
 
 const outcome = (data: object) => ({ result: { ok: true, verdict: "part", data } }) as unknown as CommandOutcome;
 

@@ -1,4 +1,4 @@
-import type { Json } from "../core/util/json.ts";
+import type { Json } from "../../core/util/json.ts";
 
 /** Old names of keys in the output of `--json`, by the list whose entries have them: `[today's, old]`. */
 const oldKeys: Readonly<Record<string, readonly [string, string]>> = {

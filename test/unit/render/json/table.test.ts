@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readJsonLayout, toJsonTable } from "../../../src/cli/json-table.ts";
+import { readJsonLayout, toJsonTable } from "../../../../src/render/json/table.ts";
 
 test("the table of an extension stays as it is, and every cell gets a key", () => {
   const table = { columns: ["Last use", "", "no.", "no", "Größe"], rows: [["a", "b", "c", "d"]] };

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { toJson } from "../../../src/cli/run-command.ts";
+import { toJson } from "../../../../src/render/json/result.ts";
 
 const print = (data: object) => {
   const result = { ok: false, verdict: "degraded", data: JSON.parse(JSON.stringify(data)) };

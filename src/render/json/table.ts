@@ -1,5 +1,5 @@
-import { jsonLayouts, type JsonLayout, type Table } from "../core/cards/table.ts";
-import { OpsError } from "../core/util/errors.ts";
+import { jsonLayouts, type JsonLayout, type Table } from "../../core/cards/table.ts";
+import { OpsError } from "../../core/util/errors.ts";
 
 interface JsonTable extends Pick<Table, "columns" | "rows"> {
   /** The cells of each row by key; the same in every layout. */
