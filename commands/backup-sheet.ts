@@ -13,6 +13,7 @@ export default command({
   summary: "Confirm that you have stored the recovery sheet, which nonet recovery-sheet prints",
   access: "admin",
   changes: ({ word }) => (word === undefined ? "nothing" : "cluster"),
+  hasSecrets: true,
   input: z.object({
     cluster: ClusterName,
     word: z

@@ -6,6 +6,7 @@ export default command({
   summary: "Get a personal link that signs you in to the web console",
   access: "anyone",
   changes: "own account",
+  hasSecrets: true,
   input: z.object({}),
   async run({ signIns }) {
     const link = await signIns.link();

@@ -4,7 +4,7 @@ import { respond, command, type CommandContext } from "../src/core/command/comma
 import { SinceText } from "../src/core/command/since.ts";
 import { formatStartTime } from "../src/core/command/start-time.ts";
 import type { Result } from "../src/core/run/playbook.ts";
-import { isFinished, type RunView } from "../src/core/run/run-events.ts";
+import { describeRequester, isFinished, type RunView } from "../src/core/run/run-events.ts";
 import { nameRunState, shortId } from "../src/core/cards/run-summary.ts";
 import { commandLineOf, formatFullCommand } from "../src/core/cards/run-queue-position.ts";
 import { runCard } from "../src/core/cards/run-card.ts";
@@ -72,5 +72,5 @@ function toRow(run: RunView, line: string, now: number, numbered: readonly RunVi
   const number = String(numbered.findIndex(({ id }) => id === run.id) + 1 || "");
   const age = formatAgo(now - Date.parse(run.finishedAt ?? run.queuedAt));
   const { verdict, question } = runCard(run);
-  return [shortId(run.id), line, run.actor, nameRunState(run), age, question?.text ?? verdict, number];
+  return [shortId(run.id), line, describeRequester(run), nameRunState(run), age, question?.text ?? verdict, number];
 }

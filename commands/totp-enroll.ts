@@ -7,6 +7,7 @@ export default command({
   summary: "Set up one-time codes for yourself, at the console only",
   access: "anyone",
   changes: "own account",
+  hasSecrets: true,
   input: z.object({}),
   async run({ actor, via, codes }) {
     if (via !== "console") {

@@ -20,8 +20,8 @@ features:
       description: Give a command from a thread, where slash commands do not work
   slash_commands:
     - command: /access
-      description: List people with their roles, accounts and last use; flags closed chat accounts
-      usage_hint: list
+      description: "Nonet: access list, access token"
+      usage_hint: list | token AGENT
       url: https://nonet.example.com/slack/events
       should_escape: false
     - command: /audit

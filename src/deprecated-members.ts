@@ -114,7 +114,10 @@ export interface AliasedRunActions extends AddedLater<RunActions, "history"> {
   readonly again: RunActions["repeat"];
 }
 
-export interface AliasedCommandContext extends Omit<AddedLater<CommandContext, "release">, "commands" | "runs"> {
+export interface AliasedCommandContext extends Omit<
+  AddedLater<CommandContext, "release" | "issueAgentToken">,
+  "commands" | "runs"
+> {
   readonly services: AliasedServices;
   readonly runs: AliasedRunActions;
   /** Each has a `run`, also those that only start a playbook. */

@@ -24,6 +24,7 @@ export const clusterRekey = playbook({
   name: "cluster rekey",
   summary: "Rotate all keys and passwords of a cluster, for instance after a break-in",
   access: "operator",
+  hasSecrets: true,
   version: 3,
   input: clusterInput,
   risk: "outage",

@@ -16,6 +16,8 @@ export const mailList = inspection({
   name: "mail list",
   summary: "Show the mails of a site that wait, are held or were refused, and read those of its copy",
   access: "operator",
+  // The mails of a copy hold links that reset passwords.
+  hasSecrets: true,
   title: "List the mails",
   input: clusterInput.extend({ site: SiteName }),
   otherwise: ({ cluster }) => `/cluster status ${cluster}`,

@@ -77,6 +77,7 @@ export const siteTrialCopy = playbook({
   name: "site copy",
   summary: "Copy a site to try something out; the copy reaches nothing outside",
   access: "operator",
+  hasSecrets: true,
   input: z.object({ cluster: ClusterName, site: SiteName }),
   risk: "reversible",
   impact: "The site stays live; its pages may be slower while it is copied.",

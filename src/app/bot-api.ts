@@ -13,9 +13,10 @@ import { findRun, type BotApiContext, type BotApiOptions } from "./context.ts";
 import { answerMistake } from "./mistakes.ts";
 import { getLastStatus, getOverview, getRun } from "./overview.ts";
 import { createRequestAudit, type ApiRequest } from "./request-audit.ts";
-import { resultOf } from "./results.ts";
+import { resultOf } from "../core/cards/run-result.ts";
 import { changeSite, getSite } from "./site-settings.ts";
 import { submitForm, submitText } from "./submit.ts";
+import { identifyAgent } from "./agents.ts";
 
 /**
  * The bot's API. Each request that does something goes through the middleware, then through the audit log, to a handler
@@ -36,6 +37,7 @@ export function createBotApi(options: BotApiOptions): BotApi {
   return {
     nameOf: authorizer.nameOf,
     isMember: async (identity) => (await options.isMember?.(identity)) ?? true,
+    identifyAgent: (token) => identifyAgent(context, token),
     recordDenial: requestAudit.recordDenial,
     commandsFor: context.commandsFor,
     submit: (text, caller) =>

@@ -23,6 +23,7 @@ import { resultCard } from "./results.ts";
 import { submitText } from "./submit.ts";
 import { toBuiltInLine } from "../core/command/built-in-names.ts";
 import { describePlan } from "../core/run/plan.ts";
+import { refuseAgent } from "./agents.ts";
 
 /** A button that its message has at this moment, and what it belongs to. */
 type FoundButton = { readonly action: CardAction; readonly actionRef: ActionRef } & (
@@ -44,6 +45,7 @@ export async function pressButton(
   values: FormValues,
   request: ApiRequest,
 ): Promise<SubmitResult | undefined> {
+  refuseAgent(request.caller, "A button");
   const command = parseCommandAction(id);
   if (command !== undefined) return submitText(context, command, request);
   const { actionRef, notice, run } = await resolveButton(context.engine, id, messageRef);

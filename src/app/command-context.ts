@@ -14,6 +14,7 @@ import { findZoneOf } from "./start-time.ts";
 import { listPeople } from "./people.ts";
 import { createNoticeActions, createReviewActions } from "./notice-actions.ts";
 import { docsPath } from "../core/command/command-line.ts";
+import { admitAgentRun, issueAgentToken, refuseAgent } from "./agents.ts";
 
 /** What the code of a command works with, under the rights of the person who uses it. */
 export function createCommandContext(
@@ -38,6 +39,7 @@ export function createCommandContext(
     runs: createRunActions(context, command, caller, actor),
     notices: createNoticeActions(context, caller, actor),
     signIns: createSignInActions(context, caller, actor),
+    issueAgentToken: (agent) => issueAgentToken(context, agent),
     start: (playbook, input) => startRun(context, playbook, input, { caller, actor }),
   };
 }
@@ -54,6 +56,7 @@ export async function startRun<I extends object>(
   }: { readonly caller: Caller; readonly actor: string; readonly startTime?: StartTime | undefined },
 ): Promise<CommandResult> {
   const { name, risk } = playbook;
+  const agent = admitAgentRun(caller, playbook);
   const channelRefs = listRunChannels(context, caller, {
     playbook: name,
     cluster: playbook.cluster(input),
@@ -61,7 +64,7 @@ export async function startRun<I extends object>(
     risk,
     actor,
   });
-  return { kind: "run", ...(await context.engine.start(playbook, input, actor, channelRefs, startTime)) };
+  return { kind: "run", ...(await context.engine.start(playbook, input, actor, channelRefs, startTime, agent)) };
 }
 
 function createRunActions(context: BotApiContext, command: Command, caller: Caller, actor: string): RunActions {
@@ -81,10 +84,11 @@ function createRunActions(context: BotApiContext, command: Command, caller: Call
       const named = await findNamedRuns(engine, id, purpose);
       const visible = named?.filter((match) => purpose === "repeat" || may(caller, actionFor(match, purpose)));
       const run = requireOneMatch("run", id, visible ?? (await engine.beginning(id)), describe);
-      return hideConfidential(run, allow(caller, actionFor(run, purpose)));
+      return hideConfidential(run, allow(caller, actionFor(run, purpose)), caller);
     },
     cancel: (run) => engine.cancel(run.id, allow(caller, actionFor(run, "stop"))),
     repeat: async (run, link) => {
+      refuseAgent(caller, "Repeating a run");
       const person = allow(caller, actionFor(run, "repeat"));
       return {
         kind: "run",

@@ -72,7 +72,7 @@ export async function getRun(context: BotApiContext, runId: string, request: Api
     command: getCommand(context.commands, "runs show"),
     run,
   });
-  return hideConfidential(run, person);
+  return hideConfidential(run, person, request.caller);
 }
 
 function maySeeStatus({ commands, may }: BotApiContext, name: string, caller: Caller): boolean {

@@ -10,6 +10,7 @@ import { formatSiteSettings, parseSiteSettings } from "../core/settings/site-set
 import { getCommand, type BotApiContext } from "./context.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { announceChange } from "./show-change.ts";
+import { refuseAgent } from "./agents.ts";
 
 /** See `BotApi.getSite`. */
 export async function getSite(context: BotApiContext, ref: SiteRef, request: ApiRequest): Promise<SiteView> {
@@ -70,6 +71,7 @@ async function allowDeploy(
     understood: true,
     data: { command: "site settings", input: { cluster, site: name, settings: names } },
   };
+  refuseAgent(request.caller, "Access to the settings of a site");
   const actor = allow(request.caller, {
     kind: "use",
     command: getCommand(commands, "site deploy"),

@@ -5,6 +5,7 @@ import { currentOptionName } from "../core/command/option.ts";
 import type { Command } from "../core/command/command.ts";
 import { Name, Principals, requireUnique, discordId } from "./principals.ts";
 import { builtInRoles, isBuiltIn, matchesCommand, Roles } from "./rules.ts";
+import { Agents } from "./agents.ts";
 
 /** A chat channel in which people can change and approve things. */
 const Channel = z
@@ -29,6 +30,7 @@ export type Channel = z.infer<typeof Channel>;
 /** The part of `nonet.yaml` about people and their rights. */
 export const AccessConfig = z.object({
   people: Principals,
+  agents: Agents,
   roles: Roles,
   channels: z
     .array(Channel)
@@ -73,7 +75,7 @@ export function findUnknownName(
 
 /** Finds names of roles, commands, channels and options that do not exist, so that a typing error does not remove a right. */
 export function findUnknownNames(
-  { people, roles, channels }: AccessConfig,
+  { people, agents, roles, channels }: AccessConfig,
   commands: readonly Command[],
 ): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
@@ -82,10 +84,20 @@ export function findUnknownNames(
   };
   const names = listNames(commands);
   const roleNames = [...builtInRoles, ...Object.keys(roles)];
-  for (const [position, person] of people.entries()) {
-    for (const [index, { role }] of person.roles.entries()) {
-      problems.push(...findUnknownName("role", ["people", position, "roles", index], role, roleNames));
+  for (const [section, members] of Object.entries({ people, agents })) {
+    for (const [position, member] of members.entries()) {
+      for (const [index, { role }] of member.roles.entries()) {
+        problems.push(...findUnknownName("role", [section, position, "roles", index], role, roleNames));
+      }
     }
+  }
+  for (const [position, { name, channel }] of agents.entries()) {
+    problems.push(...findUnknownName("channel", ["agents", position, "channel"], channel, listNames(channels)));
+    expect(
+      !listNames(people).includes(name),
+      ["agents", position, "name"],
+      `${name} is the name of a person; choose another`,
+    );
   }
   for (const [role, rules] of Object.entries(roles)) {
     expect(!isBuiltIn(role), ["roles", role], `${role} is a built-in role; choose another name`);
@@ -107,3 +119,9 @@ export function findUnknownNames(
   }
   return problems;
 }
+
+/** Finds agents whose person is not listed. That is no error: a file that is refused would leave the removed person all rights. */
+export const findOrphanedAgents = ({ people, agents }: AccessConfig): ConfigProblem[] =>
+  agents
+    .flatMap(({ person }, at) => findUnknownName("person", ["agents", at, "person"], person, listNames(people)))
+    .map(({ path, message }) => ({ path, message: `this agent has no access, because ${message}` }));

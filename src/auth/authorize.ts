@@ -10,6 +10,8 @@ import type { ChannelRef } from "../core/run/notifier.ts";
 import { findPrincipal, type Principal } from "./principals.ts";
 import { findTeamChannels } from "./team-channels.ts";
 import type { AccessConfig } from "./access-config.ts";
+import { findAgentDenial } from "./agent-rights.ts";
+import { findAgent, findAgentsPerson, listActiveAgents, type Agent } from "./agents.ts";
 
 type Decision =
   | { readonly may: true; readonly principal: Principal }
@@ -18,7 +20,7 @@ type Decision =
 /** Decides about every request, from all platforms. */
 export interface Authorizer {
   readonly authorize: (request: AuthorizationRequest) => Decision;
-  /** A person's name in the configuration; `null` for a stranger. */
+  /** A person's name in the configuration, also for that person's agent; `null` for a stranger. */
   readonly nameOf: (identity: Identity & Pick<Caller, "login">) => string | null;
   /**
    * Names of all who could approve the run. The user who runs the bot is only among them as the requester or if the
@@ -38,6 +40,8 @@ export interface Authorizer {
   readonly mayApprove: (person: string, run: RunContext) => boolean;
   /** Everybody with an entry in the configuration. */
   readonly people: () => readonly Principal[];
+  /** The agents whose person has one, too. */
+  readonly agents: () => readonly Agent[];
   /** Whether the configuration names this person. Several people may use the account of the machine's owner. */
   readonly isPerson: (name: string) => boolean;
   /** Whether the person who started the run could still start it. */
@@ -74,14 +78,23 @@ export function openAuthorizer(parts: {
   return {
     authorize: (request) => {
       const policy = getPolicy();
-      const principal = findPrincipal(policy.accessConfig.people, request.caller, parts.owner);
+      const { accessConfig } = policy;
+      const principal =
+        findAgentsPerson(accessConfig, request.caller) ??
+        findPrincipal(accessConfig.people, request.caller, parts.owner);
       if (principal === undefined) return { may: false, denial: unknownUserError(request) };
+      // An agent needs the right itself, and so does its person.
+      const agent = findAgent(accessConfig, request.caller);
+      const agentReason = agent && findAgentDenial(policy, agent, request);
+      if (agent && agentReason) return { may: false, denial: denialError(policy, request, agent, agentReason) };
       const { actor, reason } = findActor(policy, principal, request.caller, request.action, parts.owner);
       if (reason === undefined) return { may: true, principal: actor };
       return { may: false, denial: denialError(policy, request, actor, reason) };
     },
     channelRefsOf: (caller, clusters = []) => findTeamChannels(getPolicy(), caller, clusters, web?.channel ?? null),
-    nameOf: (identity) => findTypist(parts.current().people, identity, parts.owner)?.name ?? null,
+    nameOf: (identity) =>
+      (findAgentsPerson(parts.current(), identity) ?? findTypist(parts.current().people, identity, parts.owner))
+        ?.name ?? null,
     approvers: (run) => {
       const named = peopleWhoCan(getPolicy(), { kind: "approve", run }).map(({ name }) => name);
       const mayCount = isPerson(run.actor) || named.length === 0 || run.risk === "reversible";
@@ -92,6 +105,7 @@ export function openAuthorizer(parts: {
     mayApprove,
     isPerson,
     people: () => parts.current().people,
+    agents: () => listActiveAgents(parts.current()),
     mayRequest: (run) => {
       const policy = getPolicy();
       const principal = findByName(run.actor);

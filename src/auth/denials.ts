@@ -15,6 +15,7 @@ import {
 } from "./evaluate.ts";
 import { type Principal, formatGrant } from "./principals.ts";
 import { rolesWith } from "./rules.ts";
+import type { AgentRefusal } from "../core/command/agents.ts";
 
 /** The denial for a person without an account in the configuration. It reveals nothing about other people. */
 export function unknownUserError({ caller, action }: AuthorizationRequest): OpsError {
@@ -66,6 +67,8 @@ function reason(
       return `needs the approval of another person, because ${name} started it`;
     case "unnamed":
       return `needs a named person, and the account ${name} may be shared`;
+    case "agent":
+      return `is not for agents, because ${agentRefusals[denial.why]}`;
     case "role": {
       if (denial.near.length > 0) return `is not allowed for ${name}: ${denial.near.map(describeNearMiss).join("; ")}`;
       const needed = joinWithOr(rolesWith(accessConfig.roles, (rule) => ruleApplies(rule, action)));
@@ -74,6 +77,13 @@ function reason(
     }
   }
 }
+
+const agentRefusals: Readonly<Record<AgentRefusal | "decides", string>> = {
+  decides: "only people decide",
+  "has secrets": "a secret or a sign-in is involved",
+  "needs no approval": "it can act without an approval",
+  undeclared: "it does not declare what it changes",
+};
 
 const describeNearMiss = ({ role, only }: NearMiss): string => `${role} can do it only ${joinWithAnd(only)}`;
 

@@ -7,9 +7,11 @@ import type { Principal } from "./principals.ts";
 import { formatLimit, rulesOf, isWithinLimit, type GrantedRule } from "./rules.ts";
 import type { Channel, AccessConfig } from "./access-config.ts";
 import type { RunView } from "../core/run/run-events.ts";
+import type { AgentRefusal } from "../core/command/agents.ts";
+import { findAgent } from "./agents.ts";
 
 /** The run that an action is about; `actor` is its requester. */
-export type RunContext = Pick<RunView, "playbook" | "cluster" | "input" | "risk" | "actor">;
+export type RunContext = Pick<RunView, "playbook" | "cluster" | "input" | "risk" | "actor" | "agent">;
 
 /** An action to authorize. `stop` is to reject a plan or cancel a run, `break` a break-glass approval. */
 export type RequestedAction =
@@ -43,7 +45,9 @@ export type DenialReason =
   /** The requester needs the approval of another person. */
   | { readonly kind: "second" }
   /** It takes another person than the requester, and nobody knows who uses the account of the machine's owner. */
-  | { readonly kind: "unnamed" };
+  | { readonly kind: "unnamed" }
+  /** No agent can do it. */
+  | { readonly kind: "agent"; readonly why: AgentRefusal | "decides" };
 
 /** A role, and the conditions under which it allows the action: `on staging`, `with web of at most 4`. */
 export interface NearMiss {
@@ -133,7 +137,10 @@ export function ruleApplies(rule: GrantedRule, action: RequestedAction): boolean
 }
 
 /** The caller's channel, if the configuration lists it. */
-export function channelOf({ accessConfig }: PolicyContext, { via, channel }: Caller): Channel | undefined {
+export function channelOf({ accessConfig }: PolicyContext, caller: Caller): Channel | undefined {
+  const { via, channel } = caller;
+  if (via === "agent")
+    return accessConfig.channels.find(({ name }) => name === findAgent(accessConfig, caller)?.channel);
   return via === "console" || via === "web" || channel === null
     ? undefined
     : accessConfig.channels.find((each) => each[via] === channel);

@@ -13,7 +13,7 @@ export function discordId(of: "user" | "channel" | "server" | "application") {
 }
 
 /** `operator` or `operator on staging`: a role, everywhere or on one cluster. */
-const Grant = z
+export const Grant = z
   .string()
   .regex(/^\S+( on \S+)?$/, "a role is written like operator, or like operator on staging")
   .transform((text, context) => {
@@ -102,6 +102,7 @@ export function findPrincipal(
   { via, id }: Identity,
   owner: string,
 ): Principal | undefined {
+  if (via === "agent") return undefined;
   const known = people.find((person) => person[via === "web" ? "name" : via] === id);
   if (known !== undefined || (via !== "console" && via !== "web") || id !== owner) return known;
   return { name: owner, roles: [{ role: "admin", cluster: null }], console: owner };

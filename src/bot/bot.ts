@@ -146,6 +146,11 @@ async function serve(parts: BotParts): Promise<Bot> {
   let monitoring: ReturnType<typeof startBackgroundWork> | undefined;
   let watching: Promise<void> | undefined;
   const logLostNotice = (error: unknown) => telemetry.log.error({ err: error }, "a notice was lost");
+  // A token that stays does no harm while its agent is not listed.
+  const deleteOldTokens = () =>
+    engine.agentTokens
+      .keepOnly(parts.authorizer.agents())
+      .catch((error: unknown) => telemetry.log.error({ err: error }, "the tokens of removed agents were not deleted"));
   const bot = {
     api,
     keySource: state.keySource,
@@ -153,13 +158,14 @@ async function serve(parts: BotParts): Promise<Bot> {
       monitoring ??= startBackgroundWork(state, services, engine, parts.authorizer, live.current, telemetry);
       await (watching ??= announceWatching(parts, live.current().watch.off).catch(logLostNotice));
       await raiseStartNotices(parts);
+      await deleteOldTokens();
       return chats.listen(api);
     },
     async announceStop(timeoutMs: number) {
       const timeout = AbortSignal.timeout(timeoutMs);
       await watching?.then(() => announceStop(parts, live.current().watch.off, timeout)).catch(logLostNotice);
     },
-    reload: () => reload(live, parts.saveBlueprints, telemetry.reloadLog),
+    reload: () => reload(live, () => deleteOldTokens().then(parts.saveBlueprints), telemetry.reloadLog),
     async drain(timeoutMs: number) {
       guard.close();
       await telemetry.stopping();
@@ -178,7 +184,16 @@ async function serve(parts: BotParts): Promise<Bot> {
     },
   };
   try {
-    web = webSettings && (await serveWeb(webSettings, api, engine.signIns, telemetry.log));
+    web =
+      webSettings &&
+      (await serveWeb(webSettings, {
+        api,
+        signIns: engine.signIns,
+        hasAgents: () => live.current().accessConfig.agents.length > 0,
+        scrub: (text) => state.vault.scrub(text),
+        version: readRelease().version,
+        log: telemetry.log,
+      }));
     const vital = { store: () => state.clusters.list(), engine: () => engine.check() };
     const ready = { commands: () => guard.check(), ...chats.vital, notices: () => noteClosedChannels(engine) };
     const featureRoutes = features.map((feature) => feature.createRoutes?.({ services, engine, log: telemetry.log }));

@@ -131,8 +131,10 @@ export function describeVariable(issue: Issue, env: Readonly<Record<string, stri
 export function findUnknownClusters(file: z.infer<typeof ConfigFile>): ConfigProblem[] {
   const known = file.clusters.map(({ name }) => name);
   const named = [
-    ...file.people.flatMap(({ roles }, at) =>
-      roles.map(({ cluster }, index) => ({ path: ["people", at, "roles", index], names: cluster ?? [] })),
+    ...(["people", "agents"] as const).flatMap((section) =>
+      file[section].flatMap(({ roles }, at) =>
+        roles.map(({ cluster }, index) => ({ path: [section, at, "roles", index], names: cluster ?? [] })),
+      ),
     ),
     ...Object.entries(file.roles).flatMap(([role, rules]) =>
       rules.map(({ clusters = [] }, at) => ({ path: ["roles", role, at, "clusters"], names: clusters })),

@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
-import { findUnknownNames, AccessConfig } from "../auth/access-config.ts";
+import { findOrphanedAgents, findUnknownNames, AccessConfig } from "../auth/access-config.ts";
 import { findUnknownTargets, listDefaultEntries, type NotifySettings } from "../chat/notification-routes.ts";
 import { validateChatConfig, chatSettings, type ChatSettings } from "../chat/settings.ts";
-import { findUnknownChannel } from "../chat/web/settings.ts";
+import { findWebProblems } from "../chat/web/settings.ts";
 import type { Command } from "../core/command/command.ts";
 import { OpsError } from "../core/util/errors.ts";
 import { endSentence } from "../core/util/format.ts";
@@ -75,7 +75,7 @@ export async function readConfig(env: Variables, commands: readonly Command[]): 
     ...(file.error?.issues ?? []),
     ...(access.success ? findUnknownNames(access.data, commands) : []),
     ...(file.success ? findUnknownTargets(file.data.notify ?? [], file.data) : []),
-    ...(file.success && access.success ? findUnknownChannel(file.data.web, access.data) : []),
+    ...(file.success && access.success ? findWebProblems(file.data.web, access.data) : []),
     ...(file.success && environment.success ? findMissingVariables(file.data, environment.data) : []),
   ].flatMap(splitIssue);
   const unsafe = [
@@ -99,7 +99,12 @@ export async function readConfig(env: Variables, commands: readonly Command[]): 
     ...(isNew ? [] : unsafe),
     ...configFile.warnings,
     ...(file.success
-      ? [...findUnknownClusters(file.data), ...findClusterRisks(file.data), ...named.problems]
+      ? [
+          ...findUnknownClusters(file.data),
+          ...findOrphanedAgents(file.data),
+          ...findClusterRisks(file.data),
+          ...named.problems,
+        ]
       : []
     ).flatMap((problem) => configFile.describe(problem)),
   ];

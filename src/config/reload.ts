@@ -51,10 +51,11 @@ function describeChanges(before: Config, after: Config): string[] {
 
 /** What a reload changes: entries by name, for each section. */
 function sectionsOf({ accessConfig, clusters, notify, watch }: Config): Record<string, ReadonlyMap<string, unknown>> {
-  const { people, roles, channels, breakGlass, dataloss } = accessConfig;
+  const { people, agents, roles, channels, breakGlass, dataloss } = accessConfig;
   const byName = (list: readonly { readonly name: string }[]) => new Map(list.map((entry) => [entry.name, entry]));
   return {
     people: byName(people),
+    agents: byName(agents),
     roles: new Map(Object.entries(roles)),
     channels: byName(channels),
     approvals: new Map(Object.entries({ breakGlass, ...dataloss })),

@@ -23,6 +23,7 @@ import { storeAnnouncement } from "./announcements.ts";
 import { openSignIns } from "./sign-ins.ts";
 import { openMonitorStore } from "./monitor-store.ts";
 import { openWorker, type RunHandler } from "./runs/worker.ts";
+import { openAgentTokens } from "./agent-tokens.ts";
 
 export interface EngineOptions extends RecordOptions, ExecutionOptions {
   /** Names the program that runs. Runs that were requested from another one have outlived an update. */
@@ -89,6 +90,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     notices: openNotices(store, journal, reviews, now),
     mutes: openMutes(store, journal, now),
     signIns: openSignIns(store, audit, now),
+    agentTokens: openAgentTokens(store),
     monitorStore: openMonitorStore(store, journal, () => membership.self().id),
     bookings: new BookingReview({ ...context, release }),
     ...createRunStarter(runs, options.playbooks, now),

@@ -8,6 +8,7 @@ import type { Journal } from "./journal/journal.ts";
 import { writeStateSamples } from "../store/metric-history.ts";
 import type { Store } from "../store/sql/store.ts";
 import { qualifyName } from "../core/command/built-in-names.ts";
+import { ofAgentAlone } from "./runs/agent-limits.ts";
 
 /** `self` returns the current id of this instance. */
 export function openMonitorStore(store: Store, journal: Journal, self: () => string): MonitorStore {
@@ -71,11 +72,14 @@ export function openMonitorStore(store: Store, journal: Journal, self: () => str
   };
 }
 
-/** Twenty runs are more than fit between two check rounds. A failed run may have changed what it did not count. */
+/**
+ * Twenty runs are more than fit between two check rounds. A failed run may have changed what it did not count. Such runs hold alerts
+ * back, so a proposal counts only once it is approved.
+ */
 async function listChanges(store: Store, cluster: string): Promise<readonly ChangingRun[]> {
   const rows = await store.all(
     `select id, playbook, cluster, input, outcome, begun_at, (select at from events where run_id = runs.id order by seq desc limit 1) as last_at from runs
-       where line = ? and begun_at is not null and parked = 0
+       where line = ? and begun_at is not null and parked = 0 and not ${ofAgentAlone}
          and (outcome is null or outcome in ('failed', 'cancelled') or changed > 0)
       order by place desc limit 20`,
     [cluster],

@@ -45,6 +45,7 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
   readonly name: string;
   readonly summary: string;
   readonly access: Access;
+  readonly hasSecrets?: boolean;
   readonly title: string;
   readonly input: S;
   /** The text of the card if nothing is wrong. Scripts still get the verdict `consistent`. */

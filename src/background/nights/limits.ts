@@ -10,7 +10,7 @@ import {
 } from "../../../playbooks/nights/nights-own-runs.ts";
 import { sitePush } from "../../../playbooks/sites/site-push.ts";
 import { commandLineOf } from "../../core/cards/run-queue-position.ts";
-import { isScheduled, type RunView, isFinished } from "../../core/run/run-events.ts";
+import { isAgentsAlone, isScheduled, type RunView, isFinished } from "../../core/run/run-events.ts";
 import { isMuted } from "../../core/monitoring/monitoring.ts";
 import type { NightDependencies } from "./dependencies.ts";
 import { isWithin, findEndOfHours } from "../../core/util/hours.ts";
@@ -89,7 +89,7 @@ export async function findOtherChange(
   period: string,
 ): Promise<string | null> {
   const { runs } = await engine.latest(cluster);
-  const active = runs.find((run) => isChange(run) && !isFinished(run) && !isScheduled(run));
+  const active = runs.find((run) => isChange(run) && !isFinished(run) && !isScheduled(run) && !isAgentsAlone(run));
   if (active !== undefined) return `${commandLineOf(active)} is under way`;
 
   const recent = await engine.listChangesSince(cluster, since);

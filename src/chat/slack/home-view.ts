@@ -5,7 +5,7 @@ import { runCard } from "../../core/cards/run-card.ts";
 import { describeLock } from "../../core/cards/run-queue-position.ts";
 import { shortId } from "../../core/cards/run-summary.ts";
 import { formatUtcTime, pluralize } from "../../core/util/format.ts";
-import type { RunView } from "../../core/run/run-events.ts";
+import { describeRequester, type RunView } from "../../core/run/run-events.ts";
 import { cardHeadline, progressLine, type TextLine } from "../../render/message/checklist.ts";
 import { fitLinesWithOverflow } from "../../render/message/fit-lines.ts";
 import { sanitizeLine } from "../../render/message/text.ts";
@@ -126,7 +126,7 @@ function waitingLine(run: RunView, url: string | undefined, now: number): TextLi
 function runLine(run: RunView, now: number): TextLine {
   const card = runCard(run);
   const status = card.question?.text ?? (card.verdict || progressLine(card, now));
-  const source = `${shortId(run.id)}, started by ${run.actor}`;
+  const source = `${shortId(run.id)}, started by ${describeRequester(run)}`;
   return {
     strong: cardHeadline(card, 100),
     plain: ` · ${sanitizeLine(source, 80)}${status === "" ? "" : ` · ${sanitizeLine(status, 400)}`}`,

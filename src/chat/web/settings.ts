@@ -55,8 +55,11 @@ export const WebConfig = {
 
 export type WebSettings = NonNullable<z.infer<typeof WebConfig.web>>;
 
-/** Reports a channel that `channels` does not define. */
-export function findUnknownChannel(web: WebSettings | null, { channels }: AccessConfig): ConfigProblem[] {
+/** Reports a channel that `channels` does not define, and agents that have no address to connect to. */
+export function findWebProblems(web: WebSettings | null, { channels, agents }: AccessConfig): ConfigProblem[] {
+  if (web === null && agents.length > 0) {
+    return [{ path: ["agents"], message: "agents connect to the address of the web console: add web: {}" }];
+  }
   const channel = web?.channel ?? null;
   return channel === null ? [] : findUnknownName("channel", ["web", "channel"], channel, listNames(channels));
 }

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Caller } from "../../core/command/caller.ts";
 import type { BotApi, Overview } from "../../core/command/bot-api.ts";
 import { toFailure, type Failure } from "../../core/util/errors.ts";
-import type { RunView } from "../../core/run/run-events.ts";
+import { describeRequester, type RunView } from "../../core/run/run-events.ts";
 import { describeLock } from "../../core/cards/run-queue-position.ts";
 import { noticeCard } from "../../core/cards/notice-card.ts";
 import { pictureOf, runCard } from "../../core/cards/run-card.ts";
@@ -70,7 +70,7 @@ function toRunSummary(run: RunView): RunSummary {
   const { checklist } = card;
   return {
     id: run.id,
-    actor: run.actor,
+    actor: describeRequester(run),
     card: {
       ...card,
       picture: null,

@@ -3,13 +3,13 @@ import { shortHash } from "../run/audit.ts";
 import type { Card, CardState, CardStep } from "./card.ts";
 import { summarizeFailure } from "../util/errors.ts";
 import { describeAlone, type ApprovalView } from "../run/approval.ts";
-import type { RunView, StepView } from "../run/run-events.ts";
+import { describeRequester, type RunView, type StepView } from "../run/run-events.ts";
 import type { Drawing, TimelineDrawing, TimelineStep } from "./drawing.ts";
 import { nextStepOfRun } from "./next-step.ts";
 import { formatPrice } from "./plan-lines.ts";
 import { describeRunState, shortId } from "./run-summary.ts";
 import { commandLineOf, formatFullCommand } from "./run-queue-position.ts";
-import { createQuestion, splitSentence } from "./run-question.ts";
+import { createQuestion, listAgentReason, splitSentence } from "./run-question.ts";
 import { runActions, visibleDiff } from "./run-actions.ts";
 import { joinWithAnd, pluralize } from "../util/format.ts";
 import { toCardTable } from "./table.ts";
@@ -28,7 +28,7 @@ export function runCard(view: RunView, wrong: string | null = null): Card {
     nextStep: nextStepOfRun(view, wrong),
     facts: [...(view.result?.brief?.facts ?? []), ...factsOf(view)],
     checklist: view.steps.map((step) => stepOf(view, step)),
-    question: view.state === "waiting" && view.approval !== null ? createQuestion(view.approval, view.startTime) : null,
+    question: view.state === "waiting" && view.approval !== null ? createQuestion(view.approval, view) : null,
     table: toCardTable(view.result?.brief?.table ?? view.result?.table ?? evidence?.table),
     text: view.result?.brief?.facts === undefined ? text : null,
     diff: diffOf(view),
@@ -78,7 +78,9 @@ function verdictOf(view: RunView): string {
 
 function factsOf(view: RunView): Card["facts"] {
   const { approval } = view;
-  const facts: [string, string][] = [["run", `${view.id}, started by ${view.actor}`]];
+  const facts: [string, string][] = [["run", `${view.id}, started by ${describeRequester(view)}`]];
+  // An open question has the reason, too.
+  if (view.state !== "waiting") facts.push(...listAgentReason(view));
   if (chooseTitle(view) !== formatFullCommand(view)) facts.push(["command", formatFullCommand(view)]);
   if (view.failure?.state !== undefined) facts.push(["state", view.failure.state]);
   if (view.startTime !== undefined && view.finishedAt !== null)

@@ -1,4 +1,4 @@
-import { type StartTime } from "../run/run-events.ts";
+import { describeRequester, type RunOrigin } from "../run/run-events.ts";
 import { formatStartTime } from "../command/start-time.ts";
 import { findTimeInProse, findPeriodInProse, isStartTime } from "../command/time-words.ts";
 import { confirmationText, describeApprovers, describeConditions } from "../run/approval-requirement.ts";
@@ -17,7 +17,8 @@ const impacts: Readonly<Record<ApprovalView["risk"], string>> = {
 };
 
 /** What people are asked while an approval is open. */
-export function createQuestion(approval: ApprovalView, startTime?: StartTime): CardQuestion {
+export function createQuestion(approval: ApprovalView, run: Pick<RunOrigin, "startTime" | "agent"> = {}): CardQuestion {
+  const { startTime } = run;
   const { id, plan, question, risk, need: requirement, votes, requester, reason, drift } = approval;
   const [subject, remarks] = question === null ? splitSentence(plan?.summary ?? "") : [question.question, ""];
   const effect = joinFilled([reason, subject]);
@@ -35,12 +36,17 @@ export function createQuestion(approval: ApprovalView, startTime?: StartTime): C
   const start = startTime === undefined || plan === null ? undefined : formatStartTime(startTime);
   const { lines, left } = plan === null ? { lines: [], left: 0 } : summarizePlan(plan);
   const warnings = (plan?.warnings ?? []).map((warning) => ["Careful", warning] as const);
+  const proposal =
+    run.agent === undefined
+      ? []
+      : [["Proposed by", describeRequester({ ...run, actor: requester })] as const, ...listAgentReason(run)];
   return {
     id,
     text: joinFilled([
       effect,
       ...warnings.map((field) => field.join(": ")),
       start && `Starts on ${start}.`,
+      ...proposal.map((field) => `${field.join(": ")}.`),
       `Needs approval from ${approvers}.`,
       plan?.impact,
       notes,
@@ -53,6 +59,7 @@ export function createQuestion(approval: ApprovalView, startTime?: StartTime): C
       ...(start === undefined ? [] : [["Starts", start] as const]),
       ["Impact", plan?.impact ?? impacts[risk]],
       ...(cost === undefined ? [] : [["Cost", cost] as const]),
+      ...proposal,
       [votes.length === 0 ? "Approver" : "Waiting for", approvers],
       ["Approve by", expiry + otherwise],
     ],
@@ -63,6 +70,10 @@ export function createQuestion(approval: ApprovalView, startTime?: StartTime): C
     approveWith: confirmationText(requirement, votes),
   };
 }
+
+/** The field with an agent's reason. It stands in quotation marks, because Nonet has not checked what it says. */
+export const listAgentReason = ({ agent }: Pick<RunOrigin, "agent">): [string, string][] =>
+  agent?.reason === undefined ? [] : [["Agent's reason", `“${agent.reason}”`]];
 
 /** Options that hold the moment of a restore, or of mails; nobody takes those for a start time. */
 const momentOptions = ["time", "until"];

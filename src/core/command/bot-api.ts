@@ -85,12 +85,14 @@ export interface LastStatus {
   readonly sites?: readonly SiteSummary[];
 }
 
-/** The API that all adapters use: console, Slack, Discord and web console. Errors are worded for the caller. */
+/** The API that all adapters use: console, Slack, Discord, web console and MCP server. Errors are worded for the caller. */
 export interface BotApi {
   /** A person's name in the configuration; `null` for a stranger. */
   nameOf(identity: Identity): string | null;
   /** Whether the chat of this account still lets the person in; `true` for accounts of no chat. */
   isMember(identity: Identity): Promise<boolean>;
+  /** The agent that this token belongs to; `undefined` unless the configuration lists it and its person, whom a chat still lets in. */
+  identifyAgent(token: string): Promise<Caller | undefined>;
   /** Records that a chat vouches for somebody whom the bot does not let in, such as a guest. Never rejects. */
   recordDenial(caller: Caller, reason: string): Promise<void>;
   /** The commands that the caller can use, for help and completion. */

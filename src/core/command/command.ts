@@ -12,6 +12,7 @@ import type { Mute } from "../monitoring/monitoring.ts";
 import type { AddedLater } from "../util/added-later.ts";
 import type { Moment } from "../util/moment.ts";
 import type { Release } from "./release.ts";
+import type { AgentAccess } from "./agents.ts";
 
 export type { Access };
 export { clusterOptions } from "./option.ts";
@@ -42,6 +43,8 @@ export interface CommandContext {
   readonly notices: NoticeActions;
   readonly codes: OneTimeCodes;
   readonly signIns: SignInActions;
+  /** Makes an agent's token; its earlier one stops working. @throws OpsError `unknown_agent` or `no_web_console`. */
+  readonly issueAgentToken: (agent: string) => Promise<AgentAccess>;
   readonly audit: Audit;
   /** Everybody with an entry in the configuration. */
   readonly people: () => Promise<readonly PersonAccess[]>;
@@ -122,11 +125,13 @@ interface CommandText {
   readonly name: string;
   readonly summary: string;
   readonly access: Access;
+  /** Whether it shows or makes a secret or a sign-in. Agents cannot use it then. */
+  readonly hasSecrets?: boolean;
 }
 
 /**
  * What a command changes, and so who hears of it.
- * - `nothing`, `own account`: only the caller.
+ * - `nothing`, `own account`: only the caller. Agents can use only commands that declare `nothing`.
  * - `card`: a run or a notice, whose card shows it.
  * - `cluster`, `all clusters`: what Nonet does with those that the options name, or with all. Their channels get the verdict.
  */
@@ -141,7 +146,7 @@ interface ChangeDeclaration<I> {
 }
 
 /** Extensions may build a context by hand, without what it got later. */
-type ReleasedContext = Omit<AddedLater<CommandContext, "release">, "runs"> & {
+type ReleasedContext = Omit<AddedLater<CommandContext, "release" | "issueAgentToken">, "runs"> & {
   readonly runs: AddedLater<RunActions, "history">;
 };
 

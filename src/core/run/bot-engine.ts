@@ -8,8 +8,16 @@ import type { OneTimeCodes } from "../command/command.ts";
 import type { Mutes } from "../monitoring/monitoring.ts";
 import type { Notices } from "../monitoring/notice.ts";
 import type { Playbook } from "./playbook.ts";
-import { type StartTime, type LatestRuns, type RunEvent, type RunHistory, type RunView } from "./run-events.ts";
+import {
+  type StartTime,
+  type LatestRuns,
+  type RunAgent,
+  type RunEvent,
+  type RunHistory,
+  type RunView,
+} from "./run-events.ts";
 import type { SignIns } from "../command/sign-in.ts";
+import type { AgentTokens } from "../command/agents.ts";
 
 /** `joined` when an unfinished run of the same playbook with the same input exists: that one is returned. */
 export type Started = Promise<{ readonly runId: string; readonly joined: boolean }>;
@@ -22,7 +30,8 @@ export interface BotEngine {
   /**
    * Starts a run, or queues it while others change the same cluster or a person has locked it. Its card is shown in these
    * channels. With `startTime` it is planned and approved now, and waits for that time.
-   * @throws OpsError `bad_input`.
+   * What an `agent` proposes waits for an approval, whatever its plan says.
+   * @throws OpsError `bad_input`, or `agent_limit`.
    */
   start<I extends object>(
     playbook: Playbook<I>,
@@ -30,6 +39,7 @@ export interface BotEngine {
     actor: string,
     channelRefs?: readonly ChannelRef[],
     startTime?: StartTime,
+    agent?: RunAgent,
   ): Started;
   /**
    * Starts the playbook of a run again with the same input; `isResume` records that it continues that run.
@@ -68,6 +78,7 @@ export interface BotEngine {
   readonly codes: OneTimeCodes;
   /** Sign-ins to the web console. */
   readonly signIns: SignIns;
+  readonly agentTokens: AgentTokens;
 }
 
 /** Which channels show the card of which run, and who has opened a long plan. */

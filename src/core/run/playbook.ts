@@ -34,6 +34,8 @@ export interface Playbook<I extends object = object> {
   readonly isUrgent?: boolean;
   /** Whether it leaves the nodes of the cluster as they are: it waits for no run that changes them, and none waits for it. */
   readonly isApart?: boolean | ((input: Json) => boolean);
+  /** Whether it shows or makes a secret or a sign-in. Agents can neither start it nor see its runs. */
+  readonly hasSecrets?: boolean;
   /** Set for playbooks of extensions: their plans need not name all that they change. */
   readonly isExtension?: boolean;
   /**

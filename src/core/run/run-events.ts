@@ -4,6 +4,7 @@ import type { Json } from "../util/json.ts";
 import type { QueuePosition } from "../cards/run-queue-position.ts";
 import type { Risk } from "./plan.ts";
 import type { Result, StepName } from "./playbook.ts";
+import type { Identity } from "../command/caller.ts";
 
 /**
  * How a run ended. `done` means completed; whether it was successful is in its `Result`. `rejected` and `expired` refer to
@@ -30,6 +31,14 @@ export interface RunOrigin {
   readonly commandLine?: string;
   /** When it is to start, if not at once. */
   readonly startTime?: StartTime;
+  /** The agent that asked for it in the name of `actor`. */
+  readonly agent?: RunAgent;
+}
+
+/** An agent, with its reason for a change. */
+export interface RunAgent {
+  readonly name: string;
+  readonly reason?: string;
 }
 
 /** The events of a run. */
@@ -157,6 +166,14 @@ export function isFinished(view: RunView): boolean {
   return view.finishedAt !== null;
 }
 
+/** Whether only an agent stands behind a run: it reads, or nobody has approved its plan. Monitoring and notices disregard such a run. */
+export const isAgentsAlone = ({ agent, approval }: RunView): boolean =>
+  agent !== undefined && (approval === null || (approval.plan !== null && approval.verdict !== "approved"));
+
+/** `alice`, or `the agent helper for alice`. */
+export const describeRequester = ({ actor, agent }: Pick<RunOrigin, "actor" | "agent">): string =>
+  agent === undefined ? actor : `the agent ${agent.name} for ${actor}`;
+
 /** Whether a run was approved, and waits for its time. */
 export const isScheduled = ({ startTime, state, approval, waits }: RunView): boolean =>
   startTime !== undefined && state === "queued" && approval?.verdict === "approved" && waits === null;
@@ -268,9 +285,9 @@ export interface StartTime {
   readonly zone: string;
 }
 
-/** A run as this person may see it. */
-export function hideConfidential(view: RunView, person: string): RunView {
-  if (view.result?.confidential === undefined || view.actor === person) return view;
+/** A run as this person may see it there. An agent is not its person. */
+export function hideConfidential(view: RunView, person: string, { via }: Identity): RunView {
+  if (view.result?.confidential === undefined || (view.actor === person && via !== "agent")) return view;
   const { confidential: _text, data: _data, ...result } = view.result;
   return { ...view, result };
 }

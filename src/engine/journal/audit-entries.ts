@@ -29,8 +29,10 @@ function auditedFields(event: RunEventBody): Readonly<Record<string, Json>> | un
     case "step.started":
     case "step.said":
       return undefined;
-    case "run.queued":
-      return { playbook: event.playbook, version: event.version, input: event.input, risk: event.risk };
+    case "run.queued": {
+      const { playbook, version, input, risk, agent } = event;
+      return { playbook, version, input, risk, ...(agent && { agent: { ...agent } }) };
+    }
     case "run.started":
       return { resumed: event.resumed };
     case "run.finished": {

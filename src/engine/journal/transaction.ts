@@ -114,7 +114,7 @@ async function nextSeq(sql: Transaction, runId: string, lease: RunLease | undefi
   const row = await sql.get(
     `update runs set last_seq = last_seq + 1 where id = ?
      ${lease === undefined ? "" : "and outcome is null and instance = ? and turn = ?"}
-     returning last_seq, playbook, cluster, actor, risk, input`,
+     returning last_seq, playbook, cluster, actor, agent, risk, input`,
     lease === undefined ? [runId] : [runId, lease.instance, lease.epoch],
   );
   if (row !== undefined) return row;

@@ -16,6 +16,7 @@ import { markAcknowledged, raiseNotice, resolveNotice, type NoticeContext } from
 import { describeOutcome } from "../outbox/run-messages.ts";
 import { textOrNull, type Sql } from "../../store/sql/store.ts";
 import type { JournalEntry } from "../outbox/writes.ts";
+import { ofAgentAlone } from "../runs/agent-limits.ts";
 
 type FinishedEvent = Extract<RunEventBody, { kind: "run.finished" }>;
 
@@ -27,6 +28,11 @@ export async function raiseNoticesFor(sql: Sql, entry: JournalEntry, context: No
     await markAcknowledged(sql, { key: reviewKey(event.review) }, event.actor, context.at);
   }
   if (event.kind !== "run.finished") return;
+  if (
+    entry.run["agent"] !== null &&
+    (await sql.get(`select id from runs where id = ? and ${ofAgentAlone}`, [entry.runId]))
+  )
+    return;
   if (isSuccess(event)) {
     await resolveNotice(sql, `failed:${describeRun(entry).command}`, context.at);
     await closeEarlierAttempts(sql, entry.run, context.at);

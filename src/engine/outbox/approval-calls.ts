@@ -3,6 +3,7 @@ import { splitSentence } from "../../core/cards/run-question.ts";
 import { commandLineOf } from "../../core/cards/run-queue-position.ts";
 import { formatDuration, formatUtcTime } from "../../core/util/format.ts";
 import { textOrNull, type Row, type Store } from "../../store/sql/store.ts";
+import { describeRequester } from "../../core/run/run-events.ts";
 
 const minuteMs = 60_000;
 /** Milliseconds before an approval expires in which people are called once more. */
@@ -16,17 +17,22 @@ export function describeRequest(
 ): string {
   const input = plan === null ? {} : { input: plan.input };
   const command = commandLineOf({ playbook: String(run["playbook"]), cluster: textOrNull(run["cluster"]), ...input });
+  const agent = textOrNull(run["agent"]);
   const approval = need.people === 1 ? "approval" : `approval by ${need.people} people`;
   const effect = question?.question ?? splitSentence(plan?.summary ?? "")[0];
   const minutes = Math.ceil((Date.parse(expiresAt) - now) / minuteMs);
   const limit = `Expires in ${formatDuration(minutes * minuteMs)}, at ${formatUtcTime(Date.parse(expiresAt))}.`;
-  return [`${command} needs ${approval}, requested by ${requester}:`, effect, limit].join(" ");
+  return [
+    `${command} needs ${approval}, requested by ${describeRequester({ actor: requester, ...(agent !== null && { agent: { name: agent } }) })}:`,
+    effect,
+    limit,
+  ].join(" ");
 }
 
 /** Calls everybody once more whose answer is missing shortly before it is too late. `now` in milliseconds since 1970. */
 export async function remindApprovers(store: Store, now: number): Promise<void> {
   const rows = await store.all(
-    `select approvals.id, approvals.json, run_id, last_seq, playbook, cluster from approvals join runs on runs.id = run_id
+    `select approvals.id, approvals.json, run_id, last_seq, playbook, cluster, agent from approvals join runs on runs.id = run_id
        where heard = 0 and verdict is null and expires_at > ? and expires_at <= ?`,
     [now, now + reminderMs],
   );

@@ -119,7 +119,8 @@ export function settleInput(playbook: Playbook, given: object, plan: Plan): obje
 
 /**
  * Requests approval of the plan, again and again until the approved plan is still the current one and its votes count. Returns the input
- * with what the plan settled, and that plan. An empty one needs no approval, and covers no change.
+ * with what the plan settled, and that plan. An empty one covers no change, and needs an approval only from an agent: its run may
+ * still store something, and that of an extension may do anything.
  */
 async function approvePlan(
   execution: Execution,
@@ -143,8 +144,10 @@ async function approvePlan(
   let reason: string | null = null;
   let drift: readonly string[] = [];
   for (let round = 1; ; round += 1) {
-    const { risk, cluster } = plan;
-    if (risk === "read" || isEmptyPlan(plan)) return { outcome: "approved", input, plan };
+    const { cluster } = plan;
+    if (record.agent === undefined && (plan.risk === "read" || isEmptyPlan(plan)))
+      return { outcome: "approved", input, plan };
+    const risk = plan.risk === "read" ? "reversible" : plan.risk;
     const id = `${record.id}:${round}`;
     const step = { name: `approval ${round}`, title: "Approval" };
     const request = { id, step, risk, cluster, plan, question: null, hash: planHash(plan), reason, drift };

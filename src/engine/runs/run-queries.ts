@@ -40,8 +40,9 @@ export function createRunQueries(store: Store, journal: Journal): RunQueries {
          order by case when begun_at is null and engine_id is null then 2 when risk = 'read' then 1 else 0 end, created_at, place`,
         params,
       );
+      // What agents have read would push out what people have done.
       const finished = await idsWhere(
-        `outcome is not null ${ofCluster} order by created_at desc, place desc limit ${maxFinished}`,
+        `outcome is not null and (agent is null or risk <> 'read') ${ofCluster} order by created_at desc, place desc limit ${maxFinished}`,
         params,
       );
       return {

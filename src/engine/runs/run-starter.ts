@@ -30,10 +30,10 @@ export function createRunStarter(runs: Runs, playbooks: readonly Playbook[], now
   };
   return {
     getBuiltInName: (name) => findBuiltIn(playbooks, name)?.name ?? name,
-    start: async (declared, input, actor, channelRefs = [], startTime?) => {
+    start: async (declared, input, actor, channelRefs = [], startTime?, agent?) => {
       const playbook = findRegistered(declared);
       return runs.admit(
-        { ...toRequest(playbook, input, actor, null), ...(startTime && { startTime }) },
+        { ...toRequest(playbook, input, actor, null), ...(startTime && { startTime }), ...(agent && { agent }) },
         channelRefs,
         playbook,
       );

@@ -13,6 +13,7 @@ import { hasTimeCome, isWaiting, queueKeyOf, shouldAnnounceMove, type RunQueues 
 import { readTypicalDurations } from "./typical-durations.ts";
 import { LeaseLostError, type RunLease, type Journal, type JournalTransaction } from "../journal/journal.ts";
 import type { Sql, Store } from "../../store/sql/store.ts";
+import { checkAgentLimits } from "./agent-limits.ts";
 
 export interface RunRequest extends RunOrigin {
   /** The id of the run that this one continues. */
@@ -60,7 +61,9 @@ export class Runs {
         [queue, request.playbook, canonicalJson(request.input), request.startTime?.at ?? 0],
       );
     const booked = request.startTime === undefined ? undefined : await findSame(store);
-    if (booked?.["outdated"] === 1) await this.cancel(String(booked["id"]), request.actor);
+    // To replace a booking is to cancel it, which no agent may do.
+    if (booked?.["outdated"] === 1 && request.agent === undefined)
+      await this.cancel(String(booked["id"]), request.actor);
     return queues.transaction(queue, async (transaction) => {
       const same = await findSame(transaction);
       const last = await transaction.get("select max(abs(place)) as place from runs where line = ?", [queue]);
@@ -242,9 +245,10 @@ async function insertRun(
 ): Promise<string> {
   const { playbook, version, cluster, risk, actor, resumes } = request;
   const { queue, ticket, at, startedAt, release } = entry;
+  await checkAgentLimits(transaction, request, at);
   await transaction.run(
     `insert into runs (id, playbook, version, cluster, input, risk, actor, resumes, line, place, created_at, begun_at, starts_at,
-       requested_from) values (?,?,?,?,?,?,?,?,?,?,?,?,?,?)`,
+       requested_from, agent) values (?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)`,
     [
       id,
       playbook,
@@ -260,6 +264,7 @@ async function insertRun(
       startedAt,
       request.startTime?.at ?? null,
       release,
+      request.agent?.name ?? null,
     ],
   );
   const usual = await readTypicalDurations(transaction, playbook);

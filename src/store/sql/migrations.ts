@@ -154,6 +154,10 @@ const migrations: readonly string[] = [
   // Machines of a cluster beside those of its inventory. An older program would not know their labels, and create them again.
   `create table generations (cluster text not null, number integer not null, json text not null,
      primary key (cluster, number)) strict;`,
+  // Agents. An older program would execute their proposals without an approval where the plan is empty.
+  `create table agent_tokens (agent text primary key, person text not null, hash text not null unique) strict;
+   alter table runs add column agent text;
+   create index runs_of_agent on runs (agent, created_at) where agent is not null;`,
 ];
 
 /** Translates a migration for PostgreSQL, whose `integer` and `real` are smaller than SQLite's. */

@@ -112,10 +112,9 @@ export async function openTrialLab({
   if (zones.length > 0) await serveZones(environment, authority, zones);
   if (release !== undefined) checkOut(release, join(folder, "release"));
   const version = release === undefined ? { openBot, liveConfig } : await loadVersion(join(folder, "release"));
-  // nonet.yaml cannot make every check frequent, so that takes a bot of this process.
-  let isQuick = false;
+  let isOwn = false;
   const open = async () =>
-    (isQuick ? undefined : installation)?.start({ cluster: added, variables, root: authority.directoryRoot }) ??
+    (isOwn ? undefined : installation)?.start({ cluster: added, variables, root: authority.directoryRoot }) ??
     version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(environment.access));
   let bot = await open();
   const restart = async (meanwhile = () => Promise.resolve()) => {
@@ -124,6 +123,21 @@ export async function openTrialLab({
     bot = await open();
     void bot.listen();
   };
+
+  /** Does something with other settings, and so with a bot of this process: nonet.yaml cannot make every check frequent. */
+  async function withSettings<T>(changed: Partial<Config>, work: () => Promise<T>): Promise<T> {
+    const usual = config;
+    config = { ...config, ...changed };
+    isOwn = true;
+    await restart();
+    try {
+      return await work();
+    } finally {
+      config = { ...usual, clusters: config.clusters };
+      isOwn = false;
+      await restart();
+    }
+  }
 
   /** Gives a command and approves what it asks. */
   const type = async (text: string): Promise<Typed> => {
@@ -197,21 +211,11 @@ export async function openTrialLab({
     },
     /** Does something while the periodic checks come one after the other, each in a round of its own. */
     async withQuickChecks(work: () => Promise<unknown>): Promise<void> {
-      const { watch } = config;
       const every = Object.fromEntries(listPeriodicChecks(features).map(({ name }) => [name, 30]));
-      config = {
-        ...config,
-        watch: { interval: harness.lab.isSmall ? 1 : 10, every: { firewall: 30, disks: 30, ...every }, off: [] },
-      };
-      isQuick = true;
-      await restart();
-      try {
-        await work();
-      } finally {
-        [config, isQuick] = [{ ...config, watch }, false];
-        await restart();
-      }
+      const interval = harness.lab.isSmall ? 1 : 10;
+      await withSettings({ watch: { interval, every: { firewall: 30, disks: 30, ...every }, off: [] } }, work);
     },
+    withSettings,
     /** Follows a cluster that was restored on other machines. */
     async findCluster(): Promise<void> {
       Object.assign(harness, await openHarness(demoDir));

@@ -45,17 +45,23 @@ export const addStrayRule = underLoad(async (operator) => {
   };
 });
 
-export const stopReplication = underLoad(async (operator) => {
-  const { harness, succeeds } = operator;
+/** Has the active database delete a row that the standby lacks. Returns a check whether the standby has all rows again. */
+export async function stopAtMissingRow(harness: Operator["harness"]): Promise<() => Promise<boolean>> {
   const [table, { name }] = ["site_store.stock", await harness.standby("db")];
   const position = await harness.sql(
     `CREATE OR REPLACE TABLE ${table} (i INT PRIMARY KEY) SELECT seq AS i FROM site.seq_1_to_10000; SELECT @@last_gtid`,
   );
   await harness.sql(`DO MASTER_GTID_WAIT('${position}'); SET sql_log_bin = 0; DELETE FROM ${table} LIMIT 1000`, name);
   await harness.sql(`DELETE FROM ${table} WHERE i = 1`);
+  return async () => (await harness.sql(`SELECT COUNT(*) FROM ${table}`, name)) === "9999";
+}
+
+export const stopReplication = underLoad(async (operator) => {
+  const { harness, succeeds } = operator;
+  const hasRowsBack = await stopAtMissingRow(harness);
   return {
     "the inspection finds it": await happens(20, async () => !(await succeeds("/inspect replication demo"))),
     ...(await followAlert(operator, /^\/repair standby /)),
-    "the rows are back": (await harness.sql(`SELECT COUNT(*) FROM ${table}`, name)) === "9999",
+    "the rows are back": await hasRowsBack(),
   };
 });

@@ -7,8 +7,10 @@ import { removeAtExit } from "../remove-at-exit.ts";
 import { choosePort, describeTunnel, openBrowser } from "../screen.ts";
 import { openDemoChats } from "./chats.ts";
 import { openDemoServer } from "./server.ts";
-import { clusterName, configureDemo } from "./settings.ts";
+import { agentName, clusterName, configureDemo } from "./settings.ts";
 import { openStage } from "./stage.ts";
+import { agentPath } from "../../../../src/core/command/agents.ts";
+import { formatCommandLine } from "../../../../src/core/command/command-line.ts";
 
 /**
  * `nonet demo`: a bot with a simulated cluster in stand-ins of Slack and Discord, to use in the browser. It knows nothing of the
@@ -30,6 +32,12 @@ export async function runBrowserDemo(): Promise<number> {
     `Nonet runs with simulated machines; nothing real is built. Open it in your browser:\n\n  ${server.url}\n`,
   );
   for (const line of describeTunnel([server.url, bot.webUrl])) console.log(line);
+  const makeToken = isTTY
+    ? `/access token ${agentName} here`
+    : formatCommandLine("run", `'/access token ${agentName}'`);
+  console.log(
+    `An AI assistant connects by MCP to ${bot.webUrl}${agentPath}. For its configuration, type ${makeToken}.`,
+  );
   console.log(
     `Begin with /cluster build ${clusterName}, ${isTTY ? "there or here. exit" : "there. Ctrl-C"} ends the demo.`,
   );

@@ -10,11 +10,12 @@ import { ownZone } from "../../../../src/core/util/moment.ts";
 import { demoConfigFor, type DemoEnvironment } from "../environment.ts";
 import { standInChats } from "../initial-file.ts";
 import { choosePort } from "../screen.ts";
-import { visitor, type DemoChats } from "./chats.ts";
+import { channel, visitor, type DemoChats } from "./chats.ts";
 
 /** The names that the README uses. */
 export const clusterName = "prod";
 export const siteName = "shop";
+export const agentName = "assistant";
 
 /** By the name of each periodic check that finds a fault of the demo. */
 const checkSeconds = { firewall: 2, disks: 3, sites: 3 };
@@ -46,6 +47,10 @@ export async function configureDemo(
   const content = createConfigEditor();
   writeChoices(content, listChoices(environment.operator));
   content.setIn("clusters", clusterName, additions);
+  content.set({
+    web: {},
+    agents: [{ name: agentName, person: visitor.name, roles: ["operator"], channel: channel.name }],
+  });
   await writeFile(file, content.toString());
   const variables = {
     NONET_CONFIG: file,

@@ -45,11 +45,12 @@ export interface Stage {
 /** As often as a real database backs up its logs. */
 const backupIntervalMs = 5 * 60_000;
 
-export async function openStage(config: Config): Promise<Stage> {
+/** @param roundTripMs how long each answer of a node takes */
+export async function openStage(config: Config, roundTripMs?: number): Promise<Stage> {
   const machines = createMachines();
   const opened = Promise.withResolvers<{ readonly state: Parameters<NodeAccess>[0]; readonly cloud: Cloud }>();
   const access: NodeAccess = async (state, ...rest) => {
-    const nodes = await simulateNodes(undefined, machines)(state, ...rest);
+    const nodes = await simulateNodes(roundTripMs, machines)(state, ...rest);
     opened.resolve({ state, cloud: nodes.cloud });
     const connect: typeof nodes.connect = (name, node) => {
       const target = nodes.connect(name, node);

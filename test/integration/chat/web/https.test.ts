@@ -62,7 +62,14 @@ it.each([
   const warned: string[] = [];
   const noting = { ...log, warn: (line: string) => warned.push(line) } as unknown as Log;
   const settings = { url: "https://nonet.example.org", host, port: 0, channel: null };
-  const server = await serveWeb(settings, api, signIns, noting);
+  const server = await serveWeb(settings, {
+    api,
+    signIns,
+    log: noting,
+    hasAgents: () => false,
+    scrub: String,
+    version: "0",
+  });
   expect(warned.filter((line) => line.startsWith("Plain HTTP is taken from other machines"))).toHaveLength(warnings);
   await server.close();
 });

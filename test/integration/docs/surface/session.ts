@@ -36,6 +36,8 @@ const configuration = `
 people:
   - { name: alice, console: alice, roles: [admin] }
   - { name: bob, console: bob, roles: [admin] }
+agents: [{ name: assistant, person: alice, channel: ops }]
+channels: [{ name: ops, slack: C0OPS }]
 breakGlass: true
 dataloss: { oneTimeCode: false }
 web: {}

@@ -107,6 +107,7 @@ const changes = `
 /notices unmute demo all
 /console link
 /console leave
+/access token assistant
 /access list
 /totp enroll
 /totp forget alice`;

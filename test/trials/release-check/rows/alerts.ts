@@ -1,5 +1,6 @@
 import { addStrayRule, stopReplication } from "../../scenarios/alerts.ts";
 import type { Section } from "../row.ts";
+import { followProposal } from "../../scenarios/agents.ts";
 
 /** These come early: after many faults, an alert counts as flapping, and makes no new card. */
 export const alerts: Section = {
@@ -21,6 +22,14 @@ export const alerts: Section = {
       minutes: 1.5,
       play: stopReplication,
       trials: ["busy-database"],
+    },
+    {
+      name: "agent",
+      happens: "replication stops, and an agent looks into it",
+      holds: "it proposes `/repair standby`, which runs once a person has approved it in Slack",
+      minutes: 1.5,
+      play: followProposal,
+      trials: ["working-day"],
     },
   ],
 };

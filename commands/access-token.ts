@@ -1,0 +1,36 @@
+import { z } from "zod";
+import { formatClientConfig } from "../src/core/command/agents.ts";
+import { formatCommandLine } from "../src/core/command/command-line.ts";
+import { respond, command } from "../src/core/command/command.ts";
+import { OpsError } from "../src/core/util/errors.ts";
+
+export default command({
+  name: "access token",
+  summary: "Make the token with which an AI assistant connects, at the console only",
+  access: "admin",
+  changes: "all clusters",
+  hasSecrets: true,
+  input: z.object({
+    agent: z
+      .string()
+      .describe("name of the agent in nonet.yaml")
+      .meta({ examples: ["assistant"] }),
+  }),
+  async run({ via, issueAgentToken }, { agent }) {
+    if (via !== "console") {
+      throw new OpsError({
+        code: "console_only",
+        message: "An agent's token is made at the console only, because it must not appear in chat.",
+        state: "No token was made.",
+        hint: `On the machine that runs the bot, type: ${formatCommandLine("run", "'/access token NAME'")}`,
+      });
+    }
+    const { person, url, token } = await issueAgentToken(agent);
+    return respond({
+      ok: true,
+      verdict: `The agent ${agent}, which acts for ${person}, has a new token; an earlier one no longer works.`,
+      text: `Put this into the configuration of its MCP client. The token is not shown again.\n${formatClientConfig({ url, token })}`,
+      data: { url, token },
+    });
+  },
+});
