@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { formatClientConfig } from "../src/core/command/agents.ts";
+import { formatClientConfig } from "../src/core/command/agent-access.ts";
 import { formatCommandLine } from "../src/core/command/command-line.ts";
 import { respond, command } from "../src/core/command/command.ts";
 import { OpsError } from "../src/core/util/errors.ts";

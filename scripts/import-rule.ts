@@ -115,7 +115,7 @@ const homes: Readonly<Record<string, string>> = {
   "src/engine": "otpauth",
   "src/store": "postgres|@peculiar/x509",
   "src/(engine|store)": "openworkflow",
-  "src/(telemetry|chat/web)": "hono|@hono",
+  "src/(telemetry|chat/web|chat/mcp)": "hono|@hono",
   "src/(chat/web|web-page)": "lit-html",
   "src/telemetry": "pino|prom-client",
   "src/chat/discord": "discord.js|@discordjs",

@@ -1,5 +1,6 @@
 import { findClosedAccounts } from "../auth/closed-accounts.ts";
-import { agentPath, findPlaybookUse, type AgentAccess } from "../core/command/agents.ts";
+import { agentPath, type AgentAccess } from "../core/command/agent-access.ts";
+import { findPlaybookUse } from "../core/command/agent-use.ts";
 import { agentCaller, type Caller } from "../core/command/caller.ts";
 import { docsPath } from "../core/command/command-line.ts";
 import { suggestName } from "../core/command/words.ts";

@@ -15,7 +15,7 @@ import {
 } from "./evaluate.ts";
 import { type Principal, formatGrant } from "./principals.ts";
 import { rolesWith } from "./rules.ts";
-import type { AgentRefusal } from "../core/command/agents.ts";
+import type { AgentRefusal } from "../core/command/agent-use.ts";
 
 /** The denial for a person without an account in the configuration. It reveals nothing about other people. */
 export function unknownUserError({ caller, action }: AuthorizationRequest): OpsError {

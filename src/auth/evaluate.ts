@@ -7,7 +7,7 @@ import type { Principal } from "./principals.ts";
 import { formatLimit, rulesOf, isWithinLimit, type GrantedRule } from "./rules.ts";
 import type { Channel, AccessConfig } from "./access-config.ts";
 import type { RunView } from "../core/run/run-events.ts";
-import type { AgentRefusal } from "../core/command/agents.ts";
+import type { AgentRefusal } from "../core/command/agent-use.ts";
 import { findAgent } from "./agents.ts";
 
 /** The run that an action is about; `actor` is its requester. */

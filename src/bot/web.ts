@@ -3,7 +3,7 @@ import type { BotApi } from "../core/command/bot-api.ts";
 import type { SignIns } from "../core/command/sign-in.ts";
 import type { Log } from "../telemetry/log.ts";
 import type { McpEndpoint, McpOptions } from "../chat/mcp/mcp.ts";
-import { agentPath } from "../core/command/agents.ts";
+import { agentPath } from "../core/command/agent-access.ts";
 
 export interface WebServer {
   readonly url: string;

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { AgentTokens, TokenHolder } from "../core/command/agents.ts";
+import type { AgentTokens, TokenHolder } from "../core/command/agent-access.ts";
 import { sha256 } from "../core/util/hash.ts";
 import type { Row, Store } from "../store/sql/store.ts";
 

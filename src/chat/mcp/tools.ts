@@ -1,6 +1,6 @@
 import type { CallToolResult, McpServer } from "@modelcontextprotocol/server";
 import { z } from "zod";
-import { findAgentUse } from "../../core/command/agents.ts";
+import { findAgentUse } from "../../core/command/agent-use.ts";
 import type { BotApi } from "../../core/command/bot-api.ts";
 import type { Caller } from "../../core/command/caller.ts";
 import { explainCommands, helpCommandIn } from "../../core/command/help.ts";

@@ -12,7 +12,7 @@ import type { Mute } from "../monitoring/monitoring.ts";
 import type { AddedLater } from "../util/added-later.ts";
 import type { Moment } from "../util/moment.ts";
 import type { Release } from "./release.ts";
-import type { AgentAccess } from "./agents.ts";
+import type { AgentAccess } from "./agent-access.ts";
 
 export type { Access };
 export { clusterOptions } from "./option.ts";

@@ -17,7 +17,7 @@ import {
   type RunView,
 } from "./run-events.ts";
 import type { SignIns } from "../command/sign-in.ts";
-import type { AgentTokens } from "../command/agents.ts";
+import type { AgentTokens } from "../command/agent-access.ts";
 
 /** `joined` when an unfinished run of the same playbook with the same input exists: that one is returned. */
 export type Started = Promise<{ readonly runId: string; readonly joined: boolean }>;

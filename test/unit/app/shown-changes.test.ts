@@ -91,7 +91,7 @@ it("every command with code of its own declares what it changes", () => {
     "own account": ["console leave", "console link", "totp enroll"],
     card: ["notices ack", "reviews ack", "runs cancel", "runs resume", "runs retry"],
     cluster: ["backup sheet", "lock", "nights skip", "notices mute", "notices unmute", "unlock"],
-    "all clusters": ["freeze", "nights stop", "totp forget", "unfreeze"],
+    "all clusters": ["access token", "freeze", "nights stop", "totp forget", "unfreeze"],
   });
 });
 

@@ -32,6 +32,7 @@ it("uses the defaults for everything that was left out", async () => {
     breakGlass: false,
     dataloss: { oneTimeCode: false },
     channels: [],
+    agents: [],
   });
   expect(await readConfig({ NONET_CONFIG: "/dev/null" }, commands)).toMatchObject({
     accessConfig: { people: [], roles: {}, channels: [] },

@@ -21,6 +21,13 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "another user of the machine opens the console: its socket has mode 0600": [
     "unit/app/bot-api.test.ts accepts any user of the machine at the console, whose socket only the owner can open",
   ],
+  "an agent is misled, or its token stolen: it only reads and proposes": [
+    "integration/chat/mcp/every-command.test.ts without a person's click, no command of an agent with all rights changes anything or shows a secret",
+    "integration/chat/mcp/access.test.ts the rate counts each message of a batch, and each agent apart",
+  ],
+  "an agent is misled, or its token stolen: the store has only": [
+    "integration/chat/mcp/access.test.ts the token is shown at the console only, the store has its hash, and a new one replaces it",
+  ],
   "a stolen or guessed sign-in link: 256 random bits behind the `#`, so in no request or log": [
     "integration/chat/web/access.test.ts signs in once by a link, as the person who requested it",
     "integration/chat/web/access.test.ts writes no tokens to its files, log and audit",

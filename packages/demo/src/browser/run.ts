@@ -9,7 +9,7 @@ import { openDemoChats } from "./chats.ts";
 import { openDemoServer } from "./server.ts";
 import { agentName, clusterName, configureDemo } from "./settings.ts";
 import { openStage } from "./stage.ts";
-import { agentPath } from "../../../../src/core/command/agents.ts";
+import { agentPath } from "../../../../src/core/command/agent-access.ts";
 import { formatCommandLine } from "../../../../src/core/command/command-line.ts";
 
 /**
