@@ -45,22 +45,28 @@ async function playWay({ lab, harness, run }: Operator, way: Way): Promise<boole
   return ok && (await dump(active)) === (await dump(standby));
 }
 
-/** The ways of the tests, with the version of MariaDB that nodes have, and with Pacemaker and the sync guards. */
-export const repairEachWay = underLoad(
-  async (operator) => {
-    const checks: Checks = {};
-    await operator.harness.sql(siteAccount);
-    for (const way of ways) {
-      checks[way.name] = await playWay(operator, way);
-      report(`${way.name}: ${checks[way.name] ? "equal" : "FAILED"}`);
-    }
-    await operator.harness.sql(
-      "DROP DATABASE site_shop; DROP DATABASE IF EXISTS site_shop_extra; DROP USER shop@localhost",
-    );
-    return checks;
-  },
-  { seconds: 10 },
-);
+/** Plays ways of the tests with the version of MariaDB that nodes have, and with Pacemaker and the sync guards. */
+const repairWays = (chosen: readonly Way[]) =>
+  underLoad(
+    async (operator) => {
+      const checks: Checks = {};
+      await operator.harness.sql(siteAccount);
+      for (const way of chosen) {
+        checks[way.name] = await playWay(operator, way);
+        report(`${way.name}: ${checks[way.name] ? "equal" : "FAILED"}`);
+      }
+      await operator.harness.sql(
+        "DROP DATABASE site_shop; DROP DATABASE IF EXISTS site_shop_extra; DROP USER shop@localhost",
+      );
+      return checks;
+    },
+    { seconds: 10 },
+  );
+
+export const repairEachWay = repairWays(ways);
+
+/** One of these ways stops the standby; with the other, it replicates and differs only in definitions. */
+export const repairTriggers = repairWays(ways.filter(({ name }) => name.includes("trigger")));
 
 const table = "site_store.stock";
 

@@ -13,6 +13,7 @@ export const booked: Section = {
       holds: "it comes and goes; no request fails",
       minutes: 14,
       play: bookWebServer,
+      isOnRequest: true,
     },
     {
       name: "later",

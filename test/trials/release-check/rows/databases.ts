@@ -7,7 +7,7 @@ import {
   updateAcrossTakeover,
 } from "../../scenarios/power-cuts.ts";
 import { measureReclone } from "../../scenarios/reclone-speed.ts";
-import { cutPowerInEachStep, killEachStep, repairEachWay } from "../../scenarios/repair-standby.ts";
+import { cutPowerInEachStep, killEachStep, repairEachWay, repairTriggers } from "../../scenarios/repair-standby.ts";
 import { hangServer, sendGreedyQueries, stallServer } from "../../scenarios/slow-server.ts";
 import { repairKeyless } from "../../scenarios/tables.ts";
 import type { Section } from "../row.ts";
@@ -94,6 +94,14 @@ export const databases: Section = {
       holds: "`/node rejoin` copies it anew",
       minutes: 0.5,
       play: cloneAgain,
+      trials: ["bad-day"],
+    },
+    {
+      name: "repair-triggers",
+      happens: "the standby has other triggers than the active database",
+      holds: "`/repair standby` ends with equal dumps; no request fails",
+      minutes: 2,
+      play: repairTriggers,
       trials: ["bad-day"],
     },
     {

@@ -19,6 +19,13 @@ export const own: Section = {
       play: ["reported-faults", "--differential", "--seeds", "50"],
     },
     {
+      name: "overlapping-faults",
+      happens: "the active database's disk fills, and the fencing service hangs meanwhile",
+      holds: "the first buttons in Slack lead to a healthy cluster; no write is lost",
+      minutes: 6,
+      play: ["nemesis", "--faults", "active-db:fill-disk@0-40,admin1:pause-fencing@15-55"],
+    },
+    {
       name: "permits",
       happens: "`/nights allow`, and faults at night on simulated nodes",
       holds: "Nonet starts only what it may",

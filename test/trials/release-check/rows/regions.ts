@@ -30,7 +30,6 @@ export const regions: Section = {
       minutes: 8,
       play: loseRegion("cut"),
       trials: ["region"],
-      isOnRequest: true,
     },
     {
       name: "region-back",

@@ -43,8 +43,8 @@ export const sites: Section = {
     },
     {
       name: "applications",
-      happens: "people edit WordPress, DokuWiki and phpMyAdmin through failovers",
-      holds: "no logout, and no edit is lost",
+      happens: "people edit WordPress, DokuWiki and phpMyAdmin through failovers; a site is imported for Apache",
+      holds: "no logout, and no edit is lost; its `.htaccess` takes effect",
       minutes: 6,
       play: useApplications,
     },

@@ -34,6 +34,7 @@ export const storage: Section = {
       minutes: 10,
       play: failOverWithApache,
       trials: ["storage"],
+      isOnRequest: true,
     },
     {
       name: "standby-nfs-power",
