@@ -1,6 +1,7 @@
 // @module-tag ci
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { findOtherChange } from "../../../../src/background/nights/limits.ts";
 import { maxAnswerLength } from "../../../../src/chat/mcp/answers.ts";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import { agentLimits } from "../../../../src/engine/runs/agent-limits.ts";
@@ -80,6 +81,18 @@ test("an agent in a loop makes a few cards and no notice, and holds no alert bac
   expect((await bot.api.getOverview(asAlice)).ended.at(-1)?.playbook).toBe("build");
   const monitor = openMonitorStore(state.store, undefined as never, () => "");
   expect((await monitor.changes("prod")).map(({ command }) => command)).toEqual(["/cluster build prod"]);
+});
+
+test("a proposal that waits does not stop a repair at night, as a person's request does", async () => {
+  const { bot, type, connect } = await openBotWithAgents();
+  await type("/cluster build prod");
+  const engine = { latest: () => bot.api.getOverview(asAlice), listChangesSince: () => Promise.resolve([]) };
+  const findObstacle = () => findOtherChange({ engine } as never, "prod", 0, "the last hour");
+
+  expect(await (await connect()).propose("/failover db prod")).toMatchObject({ state: "waiting" });
+  expect(await findObstacle()).toBeNull();
+  await bot.api.submit("/failover lb prod", asAlice);
+  expect(await findObstacle()).not.toBeNull();
 });
 
 test("answers are those of --json, marked as untrusted, masked and cut", async () => {
