@@ -5,6 +5,7 @@ import { renderPng } from "../../src/render/pictures/draw.ts";
 import { readResults, type Line, type Result } from "../../bench/results.ts";
 import { barsSvg, type Bar, type BarChart } from "./bar-chart.ts";
 import { repository } from "./page-files.ts";
+import { createProcessorMarks, processorOf } from "./processor-marks.ts";
 import { formatReleaseTables } from "./release-tables.ts";
 import { formatServingTables } from "./serving-tables.ts";
 import { readRowResults } from "../../test/trials/release-check/results.ts";
@@ -28,55 +29,86 @@ const started = (what: string) =>
 /** The no-op check of configured nodes over open connections, compared with other tools. */
 const converged = linesOf("converge")[0];
 
-/** What must not take longer than this. */
-const goals: readonly { what: string; value: number; most: number; words: (value: number) => string }[] = [
-  { what: "first check of 900 nodes", value: numberIn(fullFleet(false), "ms"), most: 20_000, words: inSeconds },
-  { what: "each further check", value: numberIn(fullFleet(true), "ms"), most: 20_000, words: inSeconds },
-  { what: "memory for 900 nodes", value: numberIn(fullFleet(true), "rss_mb"), most: 400, words: (mb) => `${mb} MB` },
-  {
-    what: "longest event loop delay",
-    value: Math.max(...[false, true].map((warm) => numberIn(fullFleet(warm), "loop_delay_max_ms"))),
-    ...{ most: 50, words: inSeconds },
-  },
-  { what: "a command without a running bot", value: started("command, no bot runs"), most: 500, words: inSeconds },
-  {
-    what: "start of the bot, until Slack and Discord are connected",
-    ...{ value: started("bot, until Slack and Discord are connected"), most: 1200, words: inSeconds },
-  },
-  {
-    what: "first answer in Discord, p99 of 500 at once",
-    value: numberIn(
-      linesOf("ack").find((line) => line["platform"] === "discord"),
-      "p99_ms",
-    ),
-    ...{ most: 200, words: inSeconds },
-  },
-  {
-    what: "`/cluster status` of nine containers, p95",
-    ...{ value: numberIn(linesOf("inspect").at(-1), "p95_ms"), most: 700, words: inSeconds },
-  },
-  {
-    what: "`/cluster report` of a year with 50 sites, over `status`",
-    value: numberIn(linesOf("report")[0], "ratio"),
-    most: 2,
-    words: (ratio) => `${ratio.toFixed(1)} ×`,
-  },
-  {
-    what: "configuring nine new nodes; goal: half of Ansible's time",
-    value: 1000 * numberIn(linesOf("build")[0], "nonet_s"),
-    ...{ most: 500 * numberIn(linesOf("build")[0], "ansible_s"), words: inSeconds },
-  },
-  {
-    what: "no-op check of nine nodes; goal: 1/200 of Ansible's time",
-    value: numberIn(converged, "nonet_ms"),
-    ...{ most: numberIn(converged, "ansible_ms") / 200, words: inSeconds },
-  },
-  {
-    what: "the same; goal: twice the time of ssh reading the files",
-    value: numberIn(converged, "nonet_ms"),
-    ...{ most: 2 * numberIn(converged, "floor_ms"), words: inSeconds },
-  },
-];
+/** The longest delay of the event loop in the checks of 900 nodes. */
+function longestDelay(store: string, instances: number): number {
+  const delays = linesOf("fleet")
+    .filter((line) => line["store"] === store && line["instances"] === instances && line["clusters"] === 100)
+    .map((line) => numberIn(line, "loop_delay_max_ms"));
+  return delays.length === 0 ? Number.NaN : Math.max(...delays);
+}
+
+/** What must not take longer than `most`. */
+interface Goal {
+  readonly what: string;
+  readonly value: number;
+  readonly most: number;
+  /** Default: milliseconds as a duration. */
+  readonly words?: (value: number) => string;
+}
+
+/** By the benchmark that measures them. */
+const goals: Readonly<Record<string, readonly Goal[]>> = {
+  fleet: [
+    { what: "first check of 900 nodes", value: numberIn(fullFleet(false), "ms"), most: 20_000 },
+    { what: "each further check", value: numberIn(fullFleet(true), "ms"), most: 20_000 },
+    { what: "memory for 900 nodes", value: numberIn(fullFleet(true), "rss_mb"), most: 400, words: (mb) => `${mb} MB` },
+    { what: "longest event loop delay, with SQLite", value: longestDelay("sqlite", 1), most: 50 },
+    { what: "the same with PostgreSQL", value: longestDelay("postgres", 1), most: 50 },
+    { what: "the same with PostgreSQL and two bots", value: longestDelay("postgres", 2), most: 50 },
+  ],
+  startup: [
+    { what: "a command without a running bot", value: started("command, no bot runs"), most: 500 },
+    {
+      what: "start of the bot, until Slack and Discord are connected",
+      value: started("bot, until Slack and Discord are connected"),
+      most: 1200,
+    },
+  ],
+  ack: [
+    {
+      what: "first answer in Discord, p99 of 500 at once",
+      value: numberIn(
+        linesOf("ack").find((line) => line["platform"] === "discord"),
+        "p99_ms",
+      ),
+      most: 200,
+    },
+  ],
+  inspect: [
+    {
+      what: "`/cluster status` of nine containers, p95",
+      value: numberIn(linesOf("inspect").at(-1), "p95_ms"),
+      most: 700,
+    },
+  ],
+  report: [
+    {
+      what: "`/cluster report` of a year with 50 sites, over `status`",
+      value: numberIn(linesOf("report")[0], "ratio"),
+      most: 2,
+      words: (ratio) => `${ratio.toFixed(1)} ×`,
+    },
+  ],
+  build: [
+    {
+      what: "configuring nine new nodes; goal: half of Ansible's time",
+      value: 1000 * numberIn(linesOf("build")[0], "nonet_s"),
+      most: 500 * numberIn(linesOf("build")[0], "ansible_s"),
+    },
+  ],
+  converge: [
+    {
+      what: "no-op check of nine nodes; goal: 1/200 of Ansible's time",
+      value: numberIn(converged, "nonet_ms"),
+      most: numberIn(converged, "ansible_ms") / 200,
+    },
+    {
+      what: "the same; goal: twice the time of ssh reading the files",
+      value: numberIn(converged, "nonet_ms"),
+      most: 2 * numberIn(converged, "floor_ms"),
+    },
+  ],
+};
 
 const charts: Readonly<Record<string, BarChart>> = {
   fleet: {
@@ -137,13 +169,24 @@ for (const [name, chart] of Object.entries(charts)) {
   const words = chart.bars.map(({ label, kind, value }) => `${label} (${kind}) ${chart.words(value)}`);
   pictures.push(`![${chart.title}: ${words.join("; ")}](charts/${name}.png)`);
 }
-const rows = goals
-  .filter(({ value, most }) => !Number.isNaN(value + most))
-  .map(({ what, value, most, words }) => [what, words(value), words(most), value <= most ? "yes" : "no"]);
+const machines = Object.keys(goals).flatMap((bench) => results[bench]?.machine ?? []);
+const [usualMachine = ""] = machines;
+const marks = createProcessorMarks(usualMachine, machines);
+const rows = Object.entries(goals).flatMap(([bench, own]) =>
+  own
+    .filter(({ value, most }) => !Number.isNaN(value + most))
+    .map(({ what, value, most, words = inSeconds }) => {
+      const measured = `${words(value)}${marks.markOf(results[bench]?.machine ?? usualMachine)}`;
+      return [what, measured, words(most), value <= most ? "yes" : "no"];
+    }),
+);
 const page = join(repository, "docs/performance.md");
 const [handwritten = ""] = (await readFile(page, "utf8")).split(/(?<=^## Faults and changes\n)/m);
-const versions = new Set(Object.values(results).flatMap((result) => result.versions["nonet"] ?? []));
-const origin = `Measured with Nonet ${[...versions].join(" and ")}; [the results](../bench/results.md) give date and hardware.`;
+const origin = [
+  `Measured on ${processorOf(usualMachine)}.`,
+  ...marks.legend,
+  "[The results](../bench/results.md) give the date, version and machine of each.",
+].join(" ");
 const table = markdownTable([["what", "measured", "goal", "reached"], ...rows]);
 const serving = results["serve"] === undefined ? [] : ["## Speed of sites", formatServingTables(results["serve"])];
 const generated = [formatReleaseTables(readRowResults()), ...serving, "## Benchmark goals", origin, table];

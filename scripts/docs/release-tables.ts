@@ -1,32 +1,59 @@
 import type { RowResult, RowResults } from "../../test/trials/release-check/results.ts";
-import { sections } from "../../test/trials/release-check/table.ts";
+import { rows, sections } from "../../test/trials/release-check/table.ts";
 import { markdownTable } from "./markdown-table.ts";
+import { createProcessorMarks } from "./processor-marks.ts";
 
-const countByCommit = (results: readonly RowResult[]): string =>
-  [...Map.groupBy(results, ({ commit }) => commit)]
-    .map(([commit, own]) => `${own.filter(({ ok }) => ok).length} of ${own.length} at commit \`${commit}\``)
-    .join(", ");
+/** Rows that begin with a first build, so that their whole time says how long one takes. */
+const builds = {
+  install: "small lab: Nonet is installed and set up, builds a cluster, and enables backups",
+  "nfs-planned-move": "real DRBD and NFS: nine nodes are built, and the storage fails over once",
+};
+
+/** Results of the last whole check. Each row keeps only its latest, so these are the most that share a commit. */
+function findWholeCheck(played: readonly RowResult[]): readonly RowResult[] {
+  const byCommit = [...Map.groupBy(played, ({ commit }) => commit).values()];
+  return byCommit.toSorted((one, other) => other.length - one.length)[0] ?? [];
+}
 
 /** A table for each section of the release check, with the rows that measure something or have failed. */
 export function formatReleaseTables(results: RowResults): string {
-  const all = sections.flatMap(({ rows }) => rows).map(({ name }) => results[name]);
-  const played = all.filter((result) => result !== undefined);
-  const counts = [...Map.groupBy(played, ({ hardware }) => hardware)].map(
-    ([hardware, own]) => `On ${hardware}, these passed: ${countByCommit(own)}.`,
+  const played = rows.flatMap(({ name }) => results[name] ?? []);
+  const whole = findWholeCheck(played);
+  const size = `\`npm run release-check\` has ${rows.length} rows, and a lost write fails it.`;
+  if (whole[0] === undefined) return `${size} None has a result yet.`;
+
+  const { commit, hardware } = whole[0];
+  const marks = createProcessorMarks(
+    hardware,
+    played.map((result) => result.hardware),
   );
-  const open = all.length - played.length;
+  const countPassed = (some: readonly RowResult[]) => `${some.filter(({ ok }) => ok).length} of ${some.length}`;
+  const single = played.filter((result) => result.commit !== commit);
+  const open = rows.length - played.length;
   const introduction = [
-    `\`npm run release-check\` has ${all.length} rows, and a lost write fails it.`,
-    ...counts,
-    ...(open === 0 ? [] : [`${open} have no result yet.`]),
+    size,
+    `Its last whole run passed ${countPassed(whole)} rows at commit \`${commit}\`, on ${hardware}.`,
+    ...(single.length === 0
+      ? []
+      : [`Of the rows that ran separately, at other commits, ${countPassed(single)} passed.`]),
+    ...(open === 0 ? [] : [`${open} ${open === 1 ? "has" : "have"} no result yet.`]),
+    ...marks.legend,
   ];
 
-  const tables = sections.flatMap(({ title, rows }) => {
-    const lines = rows.flatMap(({ name, happens }) => {
-      const { ok = true, figure = "" } = results[name] ?? {};
-      return ok && figure === "" ? [] : [[happens, ok ? figure : `**failed** ${figure}`]];
-    });
-    return lines.length === 0 ? [] : [`### ${title}`, markdownTable([["event", "measured"], ...lines])];
+  const formatTable = (title: string, lines: readonly (readonly string[])[]) =>
+    lines.length === 0 ? [] : [`### ${title}`, markdownTable([["event", "measured"], ...lines])];
+  const buildLines = Object.entries(builds).flatMap(([name, happens]) => {
+    const result = results[name];
+    return result?.ok === true ? [[happens, `${result.seconds} s in all${marks.markOf(result.hardware)}`]] : [];
   });
-  return [introduction.join(" "), ...tables].join("\n\n");
+  const tables = sections.flatMap((section) => {
+    const lines = section.rows.flatMap(({ name, happens }) => {
+      const result = results[name];
+      if (result === undefined) return [];
+      const words = [...(result.ok ? [] : ["**failed**"]), result.figure ?? ""].join(" ").trim();
+      return words === "" ? [] : [[happens, `${words}${marks.markOf(result.hardware)}`]];
+    });
+    return formatTable(section.title, lines);
+  });
+  return [introduction.join("\n"), ...formatTable("First build", buildLines), ...tables].join("\n\n");
 }
