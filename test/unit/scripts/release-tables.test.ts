@@ -15,7 +15,7 @@ test("the tables name only the commit of the whole check, and mark figures of an
   expect(page).toContain("at other commits, 2 of 2 passed.");
   expect(page).not.toMatch(/bbbb2222|cccc3333/);
   expect(page).toContain("† marks a figure from 2 × Slow.");
-  const figures = [...page.matchAll(/\| (\d.*?|\*\*failed.*?) +\|$/gm)].map(([, figure]) => figure);
+  const figures = [...page.matchAll(/\| (\d.*?|\*\*failed.*?) +\|$/gm)].map(([, figure = ""]) => figure);
   expect(figures.toSorted()).toEqual(["**failed**", "1 s", "2 s", "3 s †", "90 s in all"]);
 });
 
