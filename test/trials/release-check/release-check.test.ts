@@ -13,7 +13,7 @@ const hasScript = (name: string) =>
 const promises = {
   "A takeover": ["active-db-power-cut", "db-only-copy", "active-db-host-down", "active-nfs-power-cut"],
   "Writes wait": ["db-planned-move", "active-db-power-cut", "active-nfs-power-cut"],
-  "Under five times": ["rush"],
+  "When five times": ["rush"],
   "[Sites]": ["deploy", "wordpress", "first-day", "renewals"],
   "[Backups]": ["backup-test", "cluster-restore", "lost-bot"],
   "Nodes run Debian": ["install", "debian-13"],

@@ -70,7 +70,7 @@ function expectPlaced(place: string, content: Buffer | null): void {
   if (content === null || settingsFile.test(place)) return;
   // The cluster has its own values for the database's account and the site's secret.
   const dropVariables = (rules: Buffer) =>
-    rules.toString("latin1").replaceAll(/^SetEnv (?:DB_\w+|SITE_SECRET) .*\n/gm, "");
+    rules.toString("latin1").replaceAll(/^SetEnv (?:DB_\w+|SITE_SECRET) .*\n?/gm, "");
   const packed = place.endsWith("/.htaccess") ? Buffer.from(dropVariables(content), "latin1") : content;
   expect(readFileSync(file ?? place).equals(packed), `${place} is as it was packed`).toBe(true);
 }
