@@ -46,12 +46,17 @@ import { readLoad } from "./load.ts";
 import { sampleAnswers, trafficAt } from "./traffic.ts";
 import { formatPosition, transactionsOf } from "./transactions.ts";
 
+/** Route servers open no session until an address is shared. */
+const hasBgpSessions = (simulated: SimulatedCluster, node: string): boolean =>
+  isRunning(simulated, node, "frr") && !lacksFloatingAddress(simulated.cluster);
+
 const secondsNow = (): number => Math.floor(Date.now() / 1000);
 
 /** What the first machine is asked before there is a cluster. */
 export const newMachineAnswers: Readonly<Record<string, () => unknown>> = {
   ready: () => true,
   "image problems": () => [],
+  "machine set-up": () => ["a simulated system"],
 };
 
 /** All facts that simulated nodes support, by name. */
@@ -89,9 +94,11 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
     ),
   "used servers": listUpstreams,
   "balancer configuration": (simulated, node) => textOf(simulated, node.name, balancerConfPath),
-  // Route servers open no session until an address is shared.
-  "BGP sessions": (simulated, node) =>
-    isRunning(simulated, node.name, "frr") && !lacksFloatingAddress(simulated.cluster) ? 4 : 0,
+  "BGP sessions": (simulated, node) => (hasBgpSessions(simulated, node.name) ? 4 : 0),
+  "BGP neighbours": (simulated, node) => {
+    const state = hasBgpSessions(simulated, node.name) ? "Established" : "Active";
+    return Array.from({ length: 4 }, () => ({ state, holdSeconds: 6, lastError: null }));
+  },
   // Load balancers keep a connection open to each server they use.
   connections: (simulated, node, query) =>
     (query as readonly number[]).includes(443)

@@ -9,6 +9,7 @@ import { isFine, summarizeFindings } from "../../../src/cluster/observation/find
 import { findProblems } from "../../../src/cluster/health/observe-cluster.ts";
 import { formatChecked, type LastInspection } from "./compare-inspections.ts";
 import { adminOf, loadCurrentStates } from "../load-cluster.ts";
+import { reportBalancers } from "../machines/report-set-up.ts";
 import { fetchPages } from "../status-page.ts";
 import { waitUntilTrue, Condition } from "../wait-until-true.ts";
 import { checkName, nagiosState } from "../../../src/cluster/admin/ops/facts/nagios.ts";
@@ -36,7 +37,7 @@ export interface VerificationResult {
  * one group run in parallel.
  */
 const groups: readonly (readonly { name: string; title: string; verify: Verify; help: string }[])[] = [
-  [{ name: "truth", title: "addresses and replication", verify: patiently(checkConsistency), help: "/cluster status" }],
+  [{ name: "truth", title: "addresses and replication", verify: verifyConsistency, help: "/cluster status" }],
   [{ name: "page", title: "the page", verify: patiently(fetchPages), help: "/cluster status" }],
   [
     { name: "nagios", title: "Nagios", verify: patiently(checkNagiosState), help: "/inspect nagios" },
@@ -79,6 +80,12 @@ export async function verifyCluster(run: Run, cluster: Cluster, fresh = cluster.
   const next = [...commands].map((command) => ({ command, label: "Show details" }));
   const results = Object.fromEntries(found.map(({ name, ok }) => [name, ok]));
   return { ok: failed.length === 0, failed, next, results };
+}
+
+async function verifyConsistency(context: PlanContext, cluster: Cluster, fresh: readonly Node[]): Promise<Condition> {
+  const condition = await patiently(checkConsistency)(context, cluster, fresh);
+  await reportBalancers(context, cluster, fresh);
+  return condition;
 }
 
 async function checkConsistency(context: PlanContext, cluster: Cluster): Promise<Condition> {

@@ -4,6 +4,7 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { systems } from "../../../src/cluster/machine/desired/debian.ts";
 import { imageProblems } from "../../../src/cluster/machine/ops/facts/image-problems.ts";
+import { reportImage } from "./report-set-up.ts";
 import { waitForNewMachine } from "./wait-for-ssh.ts";
 
 /** apt tries each mirror twice, for 20 s. */
@@ -24,6 +25,7 @@ export async function checkFirstMachine(
   if (plan.role !== "lb" || first === undefined || others.length > 0) return;
   const node = { ...first, ...plan };
   await waitForNewMachine(context, { blueprint }, node);
+  await reportImage(context, blueprint, node);
   context.report("checking network, kernel and packages");
   const { image, packages } = systems[node.os];
   const fact = imageProblems([...new Set(Object.values(packages).flat())]);

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { processRef, signal } from "../../../../../../packages/lab/src/process.ts";
+import { bgpNeighbours } from "../../../../../../src/cluster/balancer/ops/facts/bgp-neighbours.ts";
 import { readNodeProgram } from "../../../../../../src/core/cluster/node-program.ts";
 import { until } from "../../../../../../packages/lab/test/api/harness.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
@@ -26,6 +27,17 @@ describe.runIf(able)("the public address over BGP", () => {
 
   test("is reached by nobody before a balancer holds it", async () => {
     expect(await routed()).toBe("");
+  });
+
+  test("its sessions say their hold time, and that a route server refuses it", async () => {
+    const readNeighbours = async () =>
+      bgpNeighbours.parse(await wires.inside("lb1", ["sh", "-c", bgpNeighbours.script]));
+    const established = { state: "Established", holdSeconds: 6 };
+    expect(await readNeighbours()).toMatchObject([established, established, established, established]);
+    await wires.requireHoldTime(9);
+    await until(readNeighbours, (all) => all.some(({ lastError }) => /Unacceptable Hold Time/.test(lastError ?? "")));
+    await wires.requireHoldTime(3);
+    await until(readNeighbours, (all) => all.every(({ state }) => state === "Established"));
   });
 
   test("is routed to the balancer that holds it, and to the other one when it moves", async () => {

@@ -28,6 +28,8 @@ export interface Wires {
   hold(name: string, action: "start" | "stop"): Promise<void>;
   /** Runs a command in a balancer's network, with its FRR at the usual place. */
   inside(name: string, command: readonly string[], env?: Readonly<Record<string, string>>): Promise<string>;
+  /** Lets the last route server, which owns no route, refuse shorter hold times, and ends its sessions. */
+  requireHoldTime(seconds: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -80,6 +82,10 @@ export async function layWires(): Promise<Wires> {
       const given = Object.entries(floatingAddress(cluster.floating.lb).parameters ?? {});
       const env = Object.fromEntries(given.map(([key, value]) => [`OCF_RESKEY_${key}`, value]));
       await inside(name, ["sh", "-c", floatingAddressAgent, "floating_address", action], env);
+    },
+    requireHoldTime: async (seconds) => {
+      const commands = ["configure", "router bgp 65000", `bgp minimum-holdtime ${seconds}`, "end", "clear bgp *"];
+      await run("vtysh", ["--vty_socket", runDir("rs4"), ...commands.flatMap((command) => ["-c", command])]);
     },
     close: async () => {
       await removeCgroup(names.cgroup(lab.id));
