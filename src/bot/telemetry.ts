@@ -16,6 +16,7 @@ import { createRunMetrics } from "../telemetry/run-metrics.ts";
 import { createServiceManager } from "../telemetry/systemd.ts";
 import type { Declarations } from "../config/registry/extension-names.ts";
 import type { ReloadLog } from "../config/reload.ts";
+import { listConfiguredNames, watchClusterNames } from "./recorder/names.ts";
 import { Recorder } from "./recorder/recorder.ts";
 
 /** Log, metrics and health of a bot. */
@@ -78,7 +79,10 @@ export function openTelemetry(config: Config, state: State, { playbooks }: Decla
         },
       });
       const names = playbooks.map(({ name }) => name);
-      closers.push(await observe(engine, [createRunLog(log), createRunMetrics(metrics, names), recorder.observe]));
+      recorder.addNames(listConfiguredNames(config));
+      const clusterNames = await watchClusterNames(state.clusters, (found) => recorder.addNames(found), log);
+      const observers = [createRunLog(log), createRunMetrics(metrics, names), recorder.observe, clusterNames.observe];
+      closers.push(await observe(engine, observers), clusterNames.settle);
     },
     requestLog: createRequestLog(log, ioMetrics.request),
     open: async (vital, ready, routes) => {

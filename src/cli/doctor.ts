@@ -24,8 +24,9 @@ import { findServiceBot, readServiceVariables } from "./service/service-bot.ts";
 import { loadConfig, type Config } from "../config/config.ts";
 import { openRegistry } from "../config/registry/registry.ts";
 import { RecentExchanges } from "../bot/recorder/exchanges.ts";
+import { listConfiguredNames } from "../bot/recorder/names.ts";
 import { writeReport } from "./report/write-report.ts";
-import { stateDirOf } from "../config/state-dir.ts";
+import { readLogin, stateDirOf } from "../config/state-dir.ts";
 import { separateFirstWords } from "../config/registry/extension-names.ts";
 import { listSafeguards } from "./list-safeguards.ts";
 import { listOwnAddresses, warnOfSharedRegion } from "./own-region.ts";
@@ -53,13 +54,20 @@ export async function main(args: readonly string[]): Promise<number> {
   const env = readServiceVariables(process.env, service);
   const results: CheckResult[] = [];
   const exchanges = new RecentExchanges();
+  const loading = loadConfig(env);
   try {
-    await runChecks(env, service, createCheck(results), exchanges);
+    await runChecks(loading, env, service, createCheck(results), exchanges);
   } finally {
     // Also when the checks break off: a report is needed most then.
     if (file !== undefined) {
-      writeReport(file, { stateDir: stateDirOf(env), checks: results.map(formatResult), exchanges: exchanges.list() });
-      console.log(`Wrote ${resolve(file)}. It has no secrets, but names and addresses: read it before you share it.`);
+      const names = [readLogin(), ...(await loading.then(listConfiguredNames, () => []))];
+      writeReport(file, {
+        stateDir: stateDirOf(env),
+        names,
+        checks: results.map(formatResult),
+        exchanges: exchanges.list(),
+      });
+      console.log(`Wrote ${resolve(file)}. Secrets, names and addresses are left out; read it before you share it.`);
     }
   }
   return results.every(({ failure }) => failure === null) ? 0 : 1;
@@ -98,12 +106,12 @@ function createCheck(results: CheckResult[]): Check {
 }
 
 async function runChecks(
+  loading: Promise<Config>,
   env: NodeJS.ProcessEnv,
   service: ServicePaths | null,
   check: Check,
   exchanges: RecentExchanges,
 ): Promise<void> {
-  const loading = loadConfig(env);
   if (!(await check("configuration", async () => describeConfig(await loading)))) return;
   const config = await loading;
   const { databaseUrl } = config;

@@ -54,10 +54,10 @@ export const programs: Programs = {
   },
   doctor: {
     summary: "checks configuration, tokens and connections, and changes nothing",
-    flags: { "--report FILE": "also writes a bug report, without secrets, to a new file" },
+    flags: { "--report FILE": "also writes a bug report, without secrets, names or addresses, to a new file" },
     examples: {
       "": "says what is wrong and how to fix it",
-      "--report report.txt": "saves versions, failed steps and the last exchanges with Linode",
+      "--report report.txt": "saves versions, failed steps, the last builds and drills, and what Linode answered",
     },
   },
   start: {

@@ -2,7 +2,9 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { attempt } from "../../core/util/attempt.ts";
+import { Job } from "./answers.ts";
 import { Exchange } from "./exchanges.ts";
+import { RecordedRun } from "./runs.ts";
 
 const FailedStep = z.object({
   at: z.string(),
@@ -44,3 +46,10 @@ const defineRecord = <T>(name: string, schema: z.ZodType<T>) => ({
 /** The newest first. */
 export const lastFailures = defineRecord("last-failures.json", FailedRun);
 export const lastExchanges = defineRecord("last-exchanges.json", Exchange);
+/** The newest first. */
+export const lastRuns = defineRecord("last-runs.json", RecordedRun);
+/** One of each kind, with how often it came. */
+export const linodeAnswers = defineRecord("linode-answers.json", Exchange);
+export const linodeJobs = defineRecord("linode-jobs.json", Job);
+/** The names that the other records may hold, also of what is gone by now: a report leaves them out. */
+export const recordedNames = defineRecord("recorded-names.json", z.string());

@@ -3,11 +3,23 @@ import { arch, release, type } from "node:os";
 import { OpsError } from "../../core/util/errors.ts";
 import { describeVersion } from "../../bot/version.ts";
 import type { Exchange } from "../../bot/recorder/exchanges.ts";
-import { lastExchanges, lastFailures, type FailedRun } from "../../bot/recorder/records.ts";
+import {
+  lastExchanges,
+  lastFailures,
+  lastRuns,
+  linodeAnswers,
+  linodeJobs,
+  recordedNames,
+} from "../../bot/recorder/records.ts";
+import { Anonymizer, listOwnedNames } from "./anonymize.ts";
+import { formatExchange, formatJobs } from "./format-exchanges.ts";
+import { formatFailedRun, formatRun } from "./format-runs.ts";
 
 /** What the doctor has found out itself. */
 export interface Examination {
   readonly stateDir: string;
+  /** Those of the configuration, which the report leaves out. */
+  readonly names: readonly string[];
   /** A line for each check. */
   readonly checks: readonly string[];
   readonly exchanges: readonly Exchange[];
@@ -16,7 +28,8 @@ export interface Examination {
 const introduction = `Nonet bug report
 
 It has no tokens, keys or passwords: values that are not known as harmless appear as <string> or <number>.
-It does have names and addresses of machines, and error messages may name sites and people.`;
+Addresses, domains and the names of clusters, sites, machines and people appear as <address 1> or <name 2>.
+An error message may quote other words, such as the name of a table or a file.`;
 
 /** Writes a new file that only this user can read. @throws OpsError `not_saved` */
 export function writeReport(file: string, examination: Examination): void {
@@ -33,20 +46,39 @@ export function writeReport(file: string, examination: Examination): void {
   }
 }
 
-function formatReport({ stateDir, checks, exchanges }: Examination): string {
-  const runs = lastFailures.read(stateDir);
-  const shown = new Set(runs.flatMap((run) => run.exchanges.map(formatExchange)));
+function formatReport({ stateDir, names, checks, exchanges }: Examination): string {
+  const failures = lastFailures.read(stateDir);
   const latest = lastExchanges.read(stateDir);
-  const others = latest.map(formatExchange).filter((text) => !shown.has(text));
+  const answers = linodeAnswers.read(stateDir);
+  const all = [...failures.flatMap((run) => run.exchanges), ...latest, ...answers, ...exchanges];
+  const anonymizer = new Anonymizer([
+    ...names,
+    ...recordedNames.read(stateDir),
+    ...failures.flatMap(({ cluster }) => cluster ?? []),
+    ...listOwnedNames(all),
+  ]);
+  const formatAll = (listed: readonly Exchange[], which?: string) =>
+    listed.map((exchange) => formatExchange(exchange, anonymizer, which));
+  const shown = new Set(failures.flatMap((run) => run.exchanges.map((exchange) => JSON.stringify(exchange))));
+  const others = latest.filter((exchange) => !shown.has(JSON.stringify(exchange)));
+  const { accepted = [], refused = [] } = Object.groupBy(answers, ({ status }) =>
+    status !== null && status < 400 ? "accepted" : "refused",
+  );
+  const runs = lastRuns.read(stateDir).map((run) => formatRun(run, anonymizer));
+  const failed = failures.map((run) => formatFailedRun(run, anonymizer));
   const sections = [
-    formatSection("Versions", listVersions([...runs.flatMap((run) => run.exchanges), ...latest, ...exchanges])),
-    formatSection("Checks", checks),
-    formatSection("Failed steps, the newest run first", runs.map(formatRun)),
-    ...runs.map((run) =>
-      formatSection(`Exchanges with Linode up to the failure of run ${run.id}`, run.exchanges.map(formatExchange)),
+    formatSection("Versions", listVersions(all)),
+    formatSection("Checks", checks.map(anonymizer.maskText)),
+    formatSection("Failed steps, the newest run first", failed),
+    formatSection("Builds, drills and deletions, the newest first", runs),
+    formatSection("Jobs of Linode, as last seen", formatJobs(linodeJobs.read(stateDir))),
+    formatSection("What Linode refused or left unanswered", formatAll(refused, "one")),
+    formatSection("What Linode accepted", formatAll(accepted, "one")),
+    ...failures.map((run) =>
+      formatSection(`Exchanges with Linode up to the failure of run ${run.id}`, formatAll(run.exchanges)),
     ),
-    formatSection("Other recent exchanges of the bot with Linode", others),
-    formatSection("Exchanges of the checks with Linode", exchanges.map(formatExchange)),
+    formatSection("Other recent exchanges of the bot with Linode", formatAll(others)),
+    formatSection("Exchanges of the checks with Linode", formatAll(exchanges)),
   ];
   return `${[introduction, ...sections].join("\n\n")}\n`;
 }
@@ -62,22 +94,4 @@ function listVersions(exchanges: readonly Exchange[]): string[] {
     `Linode API ${[...api].join(", ") || "unknown"}`,
     `Written ${new Date().toISOString()}`,
   ];
-}
-
-function formatRun({ id, playbook, cluster, version, steps }: FailedRun): string {
-  const lines = steps.flatMap(({ at, step, code, text, stack }) => [
-    `  ${at} ${step === null ? "between steps" : `step “${step}”`}: ${code}`,
-    (stack === null ? text : `${text}\n${stack}`).replaceAll(/^/gm, "    "),
-  ]);
-  return [`Run ${id}: ${playbook}${cluster === null ? "" : ` of ${cluster}`}, by Nonet ${version}`, ...lines].join(
-    "\n",
-  );
-}
-
-function formatExchange({ at, times, method, path, status, query, sent, received }: Exchange): string {
-  const bodies = Object.entries({ query, sent, received })
-    .filter(([, body]) => body !== null)
-    .map(([name, body]) => `  ${name}: ${JSON.stringify(body)}`);
-  const repeated = times === 1 ? "" : ` (the last of ${times})`;
-  return [`${at} ${method} ${path} → ${status ?? "no response"}${repeated}`, ...bodies].join("\n");
 }

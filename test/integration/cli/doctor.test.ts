@@ -170,7 +170,7 @@ it("reports the failed step and the exchanges of a bot that has ended", { timeou
   const report = await readFile(file, "utf8");
   expect(report).toContain(`Node.js ${process.versions.node}`);
   expect(report).toContain("✓ Linode token");
-  expect(report).toMatch(/build of demo, by Nonet .*\n.* step “.+”: cloud_quota/);
+  expect(report).toMatch(/build of <name \d+>, by Nonet .*\n.* step “.+”: cloud_quota/);
   expect(report).toMatch(/POST \/v4\/linode\/instances → 400\n {2}sent: .*"user_data":"<string>"/);
   for (const secret of [linode.token, fenceToken, "ssh-ed25519", btoa("#cloud-confi")])
     expect(report).not.toContain(secret);

@@ -34,7 +34,7 @@ test("a report has the last three runs across restarts, without secrets and outp
   writeFileSync(join(stateDir, "last-failures.json"), "[{ damaged");
   for (const id of ["a", "b", "c", "d"]) openRecorder(stateDir).fail(id);
   const file = join(stateDir, "report.txt");
-  const write = () => writeReport(file, { stateDir, checks: [], exchanges: [] });
+  const write = () => writeReport(file, { stateDir, names: [], checks: [], exchanges: [] });
   write();
   const report = readFileSync(file, "utf8");
   expect(report.match(/^Run \w/gm)).toEqual(["Run d", "Run c", "Run b"]);
