@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { chmodSync, copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { parseArgs } from "node:util";
 import { openDemoEnvironment } from "../../packages/demo/src/environment.ts";
 import { installAuthority } from "../../packages/demo/src/hosting.ts";
 import { startAuthority } from "../../packages/fake-authority/src/authority.ts";
@@ -11,7 +12,9 @@ import { createAppLink } from "../../src/cli/init/slack.ts";
 import { openPty } from "../harness/cli/terminal.ts";
 import { report } from "../harness/lab/open-lab.ts";
 import { createSlackChannel } from "../harness/first-day/channel.ts";
+import { judgeAccountTrial, readAccountTrial } from "./quickstart/account-trial.ts";
 import { playFirstDay } from "./quickstart/first-day.ts";
+import { readCommands } from "./quickstart/printed-commands.ts";
 import { site } from "./quickstart/first-site.ts";
 
 const repository = join(import.meta.dirname, "../..");
@@ -21,11 +24,17 @@ const repository = join(import.meta.dirname, "../..");
  * user, from the package to a first day in the small lab and the stand-in of Slack. A line of JSON for each user lists what
  * looked like a fault, and says how large the installation is and how much processor time it took. The last step needs systemd,
  * and is left to the trial `service`.
+ *
+ * With `--account`, the installation is followed by the trial that `docs/linode.md` begins with. The line then has the seconds of each
+ * command, and `--report FILE` keeps the bug report of the last user.
  */
-const page = readFileSync(join(repository, "docs/quickstart.md"), "utf8")
-  .split(/\n## \d+\. Run it as a service\n/, 1)
-  .join("");
-const commands = [...page.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = ""]) => block.split("\n"));
+const { values: options, positionals: users } = parseArgs({
+  allowPositionals: true,
+  options: { account: { type: "boolean", default: false }, report: { type: "string" } },
+});
+const commands = options.account
+  ? [...readCommands("quickstart.md", /\n## \d+\. Try it\n/), ...readAccountTrial()]
+  : readCommands("quickstart.md", /\n## \d+\. Run it as a service\n/);
 const packed = mkdtempSync(join(tmpdir(), "nonet-package-"));
 execFileSync("npm", ["pack", "--pack-destination", packed], { cwd: repository, stdio: "ignore" });
 const [archive = ""] = readdirSync(packed);
@@ -86,6 +95,7 @@ async function follow(user: string) {
   };
   const channel = createSlackChannel(slack);
   let steps = {};
+  const ofLinode = [lab.token.reveal(), lab.fencing.token.reveal()];
   const dialogues: Record<string, () => Promise<void>> = {
     async "nonet demo"() {
       for (const command of ["/cluster build", "/failover db"]) {
@@ -95,11 +105,13 @@ async function follow(user: string) {
       await answer(/^nonet>$/, "exit");
     },
     async "nonet init"() {
-      const ofLinode = [lab.token.reveal(), lab.fencing.token.reveal()];
       // The lab's authority stands for a yes to Let's Encrypt.
       const ofCluster = ["", "", site.domain, authority.directory, "yes", `${lab.operator} 198.51.100.0/24`];
       const ofChat = ["slack", slack.tokens.bot, slack.tokens.app, "ops", "alice admin", ""];
       for (const keys of [...ofLinode, ...ofCluster, ...ofChat]) await answer(/:$/, keys);
+    },
+    async "nonet init --name tryout --size small --certificates no --backups no --chat none"() {
+      for (const keys of [...ofLinode, "", "", `${lab.operator} 198.51.100.0/24`]) await answer(/:$/, keys);
     },
     async "nonet start"() {
       await until(/^nonet>$/);
@@ -109,12 +121,21 @@ async function follow(user: string) {
   };
   const prompt = /^\[\d+\] \$$/;
   try {
+    const took: Record<string, number> = {};
     for (const command of commands) {
       report(`${user}: ${command}`);
+      const begun = performance.now();
       await answer(prompt, command);
       await dialogues[command]?.();
+      await until(prompt);
+      took[command] = Math.round((performance.now() - begun) / 1000);
     }
-    await until(prompt);
+    if (options.account) {
+      const file = join(home, "nonet-trial/report.txt");
+      if (options.report !== undefined) copyFileSync(file, options.report);
+      const hidden = [...ofLinode, basename(home), ...(user === "root" ? [] : [user])];
+      return { faults: await judgeAccountTrial(shown, readFileSync(file, "utf8"), hidden), seconds: took };
+    }
     // From then on, the prompt also shows the alerts about the faults that the trial causes.
     const started = shown.findIndex((line) => line.endsWith("$ nonet start"));
     const faults = [...shown.slice(0, started), ...shown.slice(-1)].filter((line) =>
@@ -139,7 +160,7 @@ async function follow(user: string) {
   }
 }
 
-for (const user of process.argv.length > 2 ? process.argv.slice(2) : ["root", "nobody"]) {
+for (const user of users.length > 0 ? users : ["root", "nobody"]) {
   const found = await follow(user);
   console.log(JSON.stringify({ trial: "quickstart", user, ...found, at: new Date() }));
   if (found.faults.length > 0) process.exitCode = 1;
