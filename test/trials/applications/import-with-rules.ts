@@ -52,8 +52,9 @@ export async function importWithRules(lab: LabInUse, debian: string): Promise<Re
     const answer = (await visit(path)).trimEnd();
     return answer.endsWith(String(status)) && answer.includes(words);
   };
+  // The status is degraded in a cluster with certificates, because the domain has no record.
   const hasApache = async (): Promise<boolean> =>
-    (await lab.harness.type(`/site status demo ${name}`)).text?.includes(`Web server of ${name}: Apache`) === true;
+    (await lab.harness.answer(`/site status demo ${name}`)).text?.includes(`Web server of ${name}: Apache`) === true;
 
   using sources = await openSources(lab);
   await packWiki(debian, join(sources.root, "wiki.tar.gz"));
