@@ -68,9 +68,12 @@ function expectPlaced(place: string, content: Buffer | null): void {
   const file = [place, `${place}.old`].find((path) => lstatSync(path, { throwIfNoEntry: false }) !== undefined);
   expect(file, `${place} is there`).toBeDefined();
   if (content === null || settingsFile.test(place)) return;
-  // The cluster has its own values for the database's account and the site's secret.
+  // A whole import drops the database's account and the site's secret from .htaccess; a look alone does not.
   const dropVariables = (rules: Buffer) =>
     rules.toString("latin1").replaceAll(/^SetEnv (?:DB_\w+|SITE_SECRET) .*\n?/gm, "");
-  const packed = place.endsWith("/.htaccess") ? Buffer.from(dropVariables(content), "latin1") : content;
-  expect(readFileSync(file ?? place).equals(packed), `${place} is as it was packed`).toBe(true);
+  const placed = readFileSync(file ?? place);
+  const isSame = place.endsWith("/.htaccess")
+    ? dropVariables(placed) === dropVariables(content)
+    : placed.equals(content);
+  expect(isSame, `${place} is as it was packed`).toBe(true);
 }
