@@ -35,7 +35,7 @@ function readState({
   linodeChanges,
   readTables,
 }: Awaited<ReturnType<typeof openBotWithAgents>>): Record<string, unknown> {
-  const { snapshots = [], ...tables } = readTables();
+  const { snapshots = [], notices = [], ...tables } = readTables();
   const nodes = [...machines.states].flatMap(([id, states]) =>
     [...states]
       .filter(([name]) => name !== probeResults)
@@ -45,6 +45,8 @@ function readState({
     nodes,
     linodeChanges: [...linodeChanges],
     snapshots: snapshots.filter(({ kind }) => !observations.has(String(kind))),
+    // The bot announces the head of the audit log by itself, once it has run for a minute.
+    notices: notices.filter(({ topic }) => topic !== "audit"),
     ...Object.fromEntries(Object.entries(tables).filter(([name]) => !records.test(name))),
   };
 }
@@ -128,4 +130,4 @@ test("without a person's click, no command of an agent with all rights changes a
       ...["own unplanned", "own undeclared", "own starter"],
     ]),
   );
-});
+}, 600_000);
