@@ -2,7 +2,7 @@ import { lacksFloatingAddress, type PairRole } from "../../../core/cluster/clust
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
 import { joinWithAnd } from "../../../core/util/format.ts";
 import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
-import { vip } from "../../pair/desired/floating.ts";
+import { isBgpRouted, vip } from "../../pair/desired/floating.ts";
 import {
   nodeNamesCell,
   kernelCell,
@@ -23,7 +23,7 @@ export function addressRow(observation: ClusterObservation, role: PairRole): Con
   const observations = observationsOfRole(observation, role);
   const holders = addressHolders(observations, address);
   const resource = resourceLocations(observations, vip);
-  const arp = checkArp(observation, role, holders);
+  const wire = checkReplies(observation, role, holders);
   // Linode does not know addresses on the VLAN.
   const route = role === "lb" ? checkRouting(observation, holders) : { text: emptyCell, findings: [] };
   const findings = missingObservations(observations, ({ interfaces }) => interfaces);
@@ -46,20 +46,22 @@ export function addressRow(observation: ClusterObservation, role: PairRole): Con
     provider: route.text,
     pacemaker: resource.text,
     node: kernelCell(observations, ({ interfaces }) => interfaces, holders),
-    wire: arp.text,
+    wire: wire.text,
     findings: [
       ...findings,
       ...resource.findings,
       ...missingObservations(observations, ({ pair }) => pair),
-      ...arp.findings,
+      ...wire.findings,
       ...route.findings,
     ],
   };
 }
 
-/** Which nodes answer ARP requests for an address, according to all nodes that asked. */
-function checkArp({ cluster, observations }: ClusterObservation, role: PairRole, holders: readonly string[]) {
+/** Which nodes answer for an address, according to all nodes that asked: by ARP, or by HTTP if it is routed. */
+function checkReplies({ cluster, observations }: ClusterObservation, role: PairRole, holders: readonly string[]) {
   const { address } = cluster.floating[role];
+  const isRouted = isBgpRouted(cluster.floating[role]);
+  const requests = isRouted ? "HTTP requests" : "ARP requests";
   const replies = observations.flatMap(({ wire }) => {
     const who = valueIfKnown(wire)?.[address];
     return who === undefined ? [] : [who];
@@ -67,19 +69,21 @@ function checkArp({ cluster, observations }: ClusterObservation, role: PairRole,
   if (replies.length === 0)
     return {
       text: unknownCell,
-      findings: [createFinding("unknown", `no node could send ARP requests for ${address}`)],
+      findings: [createFinding("unknown", `no node could send ${requests} for ${address}`)],
     };
   const owners = replies.flat().map((who) => findOwner(observations, who) ?? `an unknown device (${who})`);
   const names = [...new Set(owners)].toSorted();
   const findings: Finding[] = [];
   if (names.length > 1)
     findings.push({
-      ...createFinding("split", `${joinWithAnd(names)} both answer ARP requests for ${address}`, "answers"),
+      ...createFinding("split", `${joinWithAnd(names)} both answer ${requests} for ${address}`, "answers"),
       nodes: names,
     });
-  else if (names.length === 0) findings.push(degraded(`no device answers ARP requests for ${address}`, "silent"));
-  else if (holders.length === 1 && names[0] !== holders[0]) {
-    const message = `${address} is on ${holders[0]}, but ${names[0]} answers ARP requests for it`;
+  else if (names.length === 0) {
+    const needs = isRouted ? ", which needs nginx and a BGP session on the active load balancer" : "";
+    findings.push(degraded(`no device answers ${requests} for ${address}${needs}`, "silent"));
+  } else if (holders.length === 1 && names[0] !== holders[0]) {
+    const message = `${address} is on ${holders[0]}, but ${names[0]} answers ${requests} for it`;
     findings.push({ level: "split", message, about: "stranger", nodes: names });
   }
   return { text: nodeNamesCell(names), findings };

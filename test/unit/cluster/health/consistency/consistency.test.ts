@@ -82,6 +82,13 @@ describe("what does not agree", () => {
     const wire = edit(healthy, "lb2", { wire: { known: true, value: strange } });
     expect(verdict(wire, "lb address")).toContain("an unknown device (00:00:00:00:00:09) and lb1 both answer");
   });
+  it("silence at the public address points to BGP, and on the VLAN to ARP", () => {
+    const wire = { known: true, value: { "198.18.0.18": [], "10.10.0.20": [], "10.10.0.30": [] } } as const;
+    const silent = { ...healthy, observations: healthy.observations.map((one) => ({ ...one, wire })) };
+    expect(verdict(silent, "lb address")).toContain("BGP");
+    expect(verdict(silent, "lb address")).not.toContain("ARP");
+    expect(verdict(silent, "db address")).toContain("ARP");
+  });
   it("an address Linode does not give to its holder is degraded", () => {
     const known = healthy.provider.known ? healthy.provider.value : undefined;
     const addresses = { lb1: { own: [], shared: [] }, lb2: { own: ["198.18.0.18"], shared: [] } };
