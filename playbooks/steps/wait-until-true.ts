@@ -42,7 +42,7 @@ export async function waitUntilTrue(
     least = Math.min(least, left);
     lastProgress = progress;
     if (condition.ok || isFinal || services.clock.now() > end) return condition;
-    context.report(condition.sentence);
+    context.report(condition.sentence, "finding");
     await services.clock.sleep(2000, context.signal);
   }
 }

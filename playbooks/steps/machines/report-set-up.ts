@@ -7,7 +7,7 @@ import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.
 /** Says what Linode's image has brought, for `nonet doctor --report`. What cannot be read fails no step. */
 export async function reportImage(context: PlanContext, blueprint: Blueprint, node: Node): Promise<void> {
   const setUp = await observeValue(context, () => readFact(context, { blueprint }, node, machineSetUp));
-  if (setUp.known) context.report(`${node.name} came with ${setUp.value.join(", ")}.`);
+  if (setUp.known) context.report(`${node.name} came with ${setUp.value.join(", ")}.`, "finding");
 }
 
 /** Says likewise what the balancers among these nodes run now, and what the route servers have agreed to. */
@@ -20,7 +20,7 @@ export async function reportBalancers(context: PlanContext, cluster: Cluster, no
   for (const { node, setUp, bgp } of replies) {
     const system = setUp.known ? setUp.value.join(", ") : `an unknown set-up (${setUp.why})`;
     const sessions = bgp.known ? describeSessions(bgp.value) : `unknown (${bgp.why})`;
-    context.report(`${node.name} has ${system}. Its BGP sessions: ${sessions}.`);
+    context.report(`${node.name} has ${system}. Its BGP sessions: ${sessions}.`, "finding");
   }
 }
 

@@ -172,7 +172,7 @@ async function readStates(
     context.signal.throwIfAborted();
     const failure = toFailure(error);
     if (unread === undefined) throw new OpsError({ ...failure, state: "Nothing was changed.", cause: error });
-    context.report(`${node.name}: ${failure.message}`);
+    context.report(`${node.name}: ${failure.message}`, "finding");
     // An approved plan is compared with a second one, and a node that is off must not make them differ.
     const why = isUnreachable(failure) ? "it does not answer over SSH" : failure.message;
     return unread === "skip" ? [] : [unknownNodeChange(node, `unknown: ${why}`)];

@@ -51,8 +51,7 @@ function updateRun(run: RecordedRun, event: RunEvent): RecordedRun {
     const others = run.steps.filter(({ name }) => name !== event.name);
     return { ...run, steps: [...others, { name: event.name, at: event.at, seconds: null, sentences: [] }] };
   }
-  // What a step finds is a sentence. Its progress, such as “booting 40 %”, is not.
-  if (event.kind === "step.said" && event.sentence.endsWith(".")) return addSentence(event.name, event.sentence, null);
+  if (event.kind === "step.said" && event.isFinding === true) return addSentence(event.name, event.sentence, null);
   if (event.kind === "step.finished") return addSentence(event.name, event.sentence, event.seconds);
   if (event.kind === "step.failed") return addSentence(event.name, `Failed: ${event.failure.code}.`, event.seconds);
   if (event.kind !== "run.finished") return run;

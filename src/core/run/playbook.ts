@@ -101,8 +101,8 @@ export interface StepContext {
   readonly signal: AbortSignal;
   /** Aborted only when the engine stops. Pass it to changes: a cancelled run completes the change in progress. */
   readonly shutdownSignal: AbortSignal;
-  /** Shows progress in one short sentence, until the next report. */
-  readonly report: (sentence: string) => void;
+  /** Shows progress in one short sentence, until the next report. `nonet doctor --report` keeps findings, but no progress. */
+  readonly report: (sentence: string, kind?: "progress" | "finding") => void;
 }
 
 /** Argument of `Playbook.plan`, and of the work of a step. */

@@ -63,7 +63,7 @@ export type RunEventBody =
   /** A person cancelled the running run: it stops after the current change. */
   | { readonly kind: "run.stopping"; readonly actor: string }
   | ({ readonly kind: "step.started"; readonly asks?: boolean } & StepName)
-  | { readonly kind: "step.said"; readonly name: string; readonly sentence: string }
+  | { readonly kind: "step.said"; readonly name: string; readonly sentence: string; readonly isFinding?: true }
   | {
       readonly kind: "step.finished";
       readonly name: string;

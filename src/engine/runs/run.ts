@@ -204,11 +204,12 @@ export class DurableRun implements Run {
     const startedAt = this.#clock.now();
     const elapsed = () => Math.max(0, this.#clock.now() - startedAt) / 1000;
     let last = "";
-    const report = (sentence: string) => {
+    const report: PlanContext["report"] = (sentence, kind) => {
       if (sentence === last) return;
       last = sentence;
+      const said = { kind: "step.said", name: name.name, sentence } as const;
       // If this fails, so does the next write.
-      this.#append({ kind: "step.said", name: name.name, sentence }).catch(() => undefined);
+      this.#append(kind === "finding" ? { ...said, isFinding: true } : said).catch(() => undefined);
     };
     await this.#append({ kind: "step.started", ...name });
     try {
