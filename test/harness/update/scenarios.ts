@@ -55,6 +55,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   "/node rejoin demo db2": { from: build, fault: lostWrites },
   "/node rejoin demo nfs2": { from: build, fault: splitBrain },
   "/node confirm-dead demo db2": { from: build, fault: silentDeath },
+  "/repair standby demo site.status": { from: build },
   "/repair firewall demo": { from: build, fault: openFirewalls },
   "/cluster scale demo web 3 for 3d": { from: build },
   "/cluster drill demo": { from: build },

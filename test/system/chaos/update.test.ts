@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, "../../..");
 const trial = join(root, "test/trials/update-during-runs.ts");
 const obstacle = hasCommit(release) ? "" : `: the history of this clone does not have ${release}`;
 
-/** They need what its cluster lacks: object storage, mail, traffic, database sessions, full disks or nights. */
+/** They need what its cluster lacks: object storage, mail, traffic, database sessions, full disks, nights, or a web server to move. */
 const untried = [
   "backup clean",
   "backup disable",
@@ -21,6 +21,7 @@ const untried = [
   "backup test",
   "backup undelete",
   "cluster restore",
+  "cluster spread",
   "db kill",
   "grow",
   "mail delete",
