@@ -21,7 +21,7 @@ const who: Record<Access, string> = {
 const asks: Record<Risk, string> = {
   read: "It changes nothing and asks nothing.",
   reversible: "Whoever typed it confirms its plan; a plan with a higher risk needs a second person.",
-  outage: "A second person approves its plan, unless that has another risk.",
+  outage: "As a rule, a second person approves its plan; the plan says who must.",
   dataloss: "A plan that deletes data needs two people, one of whom types the name of the cluster.",
 };
 
