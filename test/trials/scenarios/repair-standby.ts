@@ -52,7 +52,10 @@ const repairWays = (chosen: readonly Way[]) =>
       const checks: Checks = {};
       await operator.harness.sql(siteAccount);
       for (const way of chosen) {
-        checks[way.name] = await playWay(operator, way);
+        checks[way.name] = await playWay(operator, way).catch((error: unknown) => {
+          report(String(error));
+          return false;
+        });
         report(`${way.name}: ${checks[way.name] ? "equal" : "FAILED"}`);
       }
       await operator.harness.sql(
