@@ -62,6 +62,15 @@ test(
   },
 );
 
+test("makes the standby repeat no transaction, which would write to an Aria table twice", ci, async () => {
+  write(createRows("aria", 50, "", "Aria") + createRows("keyless", 50, "") + createRows("keyed", 50));
+  for (const table of ["aria", "keyless", "keyed"]) await keepWriting(table);
+  for (let round = 0; round < 8; round++) {
+    expect((await comparePair(pair)).different).toEqual([]);
+    expect(pair.sql(2, "SHOW GLOBAL STATUS LIKE 'Slave_retried_transactions'").split("\t")[1]).toBe("0");
+  }
+});
+
 test("is exact under writes without a key, without snapshots, and beside an open transaction", full, async () => {
   write(
     createRows("keyless", 50, "") +

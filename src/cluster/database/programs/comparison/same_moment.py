@@ -5,6 +5,9 @@ transactions in there, holds back the one after them, and opens its own. Only th
 hold came too late, both try again.
 Other engines have no snapshots: the active server locks the table until the standby has caught up and locked it, too.
 
+No hold may lock a gap between rows. When two replicated transactions wait at one InnoDB lock, MariaDB may roll the later one
+back and repeat it, and a write to a MyISAM, Aria or MEMORY table is then applied twice.
+
 Both programs talk through the names of user locks on the standby, which need no right and end with their session.
 """
 
@@ -27,9 +30,10 @@ HOLD_SECONDS = 0.5
 ANSWER_SECONDS = 10
 # Seconds for which a locked table waits for the standby.
 LOCK_SECONDS = 1
-# Both are so unless people have changed them: replication outwaits a hold, and a hold can be rolled back.
+# Both are so unless people have changed them: replication outwaits a hold, and a hold is a transaction.
 MAY_HOLD = f"""@@global.innodb_lock_wait_timeout > {HOLD_SECONDS} AND EXISTS (SELECT 1 FROM information_schema.tables
   WHERE table_schema = 'mysql' AND table_name = 'gtid_slave_pos' AND engine = 'InnoDB')"""
+LOCK_WAIT_TIMEOUT = 1205
 OUTCOMES = ("aligned", "missed", "busy", "stopped")
 OPEN_SNAPSHOT = "START TRANSACTION WITH CONSISTENT SNAPSHOT"
 
@@ -126,22 +130,24 @@ def align_active(server: Session, standby: Session, token: str, locked: str | No
 def hold_successor(attempt: Attempt, domain: int) -> str:
     """Returns SQL that keeps the transaction after the snapshot from committing in one group with those in it.
 
-    It occupies the row in which that transaction will note its position, and never commits. START SLAVE UNTIL would end
-    the SQL thread, and such a standby is not promoted.
+    It occupies the row in which that transaction will note its position. START SLAVE UNTIL would end the SQL thread, and
+    such a standby is not promoted. The row is deleted and committed, because a rollback would turn the waiting lock into
+    one on a gap. The insert asks for an exclusive lock and never waits, so it causes no deadlock.
     """
     return f"""BEGIN NOT ATOMIC
       DECLARE EXIT HANDLER FOR SQLEXCEPTION ROLLBACK;
       ROLLBACK;
-      SET sql_log_bin = 0, innodb_lock_wait_timeout = 1, idle_transaction_timeout = 1;
+      SET sql_log_bin = 0, innodb_lock_wait_timeout = 0, idle_transaction_timeout = 1;
       SET @is_over = NOT ({MAY_HOLD});
       {poll(attempt.select_value("at"), ANSWER_SECONDS)}
       WHILE @heard > 0 AND NOT @is_over DO
         SELECT sub_id + CAST(@heard AS UNSIGNED) + 1 - seq_no INTO @successor
           FROM mysql.gtid_slave_pos WHERE domain_id = {domain} ORDER BY sub_id DESC LIMIT 1;
         START TRANSACTION;
-        INSERT INTO mysql.gtid_slave_pos VALUES ({domain}, @successor, 0, 0);
-        SET @is_over = GET_LOCK('{attempt.prefix} follows', {HOLD_SECONDS});
-        ROLLBACK;
+        INSERT INTO mysql.gtid_slave_pos VALUES ({domain}, @successor, 0, 0) ON DUPLICATE KEY UPDATE seq_no = seq_no;
+        DELETE FROM mysql.gtid_slave_pos WHERE domain_id = {domain} AND sub_id = @successor AND seq_no = 0;
+        SET @is_over = ROW_COUNT() = 0 OR GET_LOCK('{attempt.prefix} follows', {HOLD_SECONDS});
+        COMMIT;
       END WHILE;
     END"""
 
@@ -149,16 +155,17 @@ def hold_successor(attempt: Attempt, domain: int) -> str:
 def follow_snapshot(server: Session, holder: Session, attempt: Attempt, domain: int, seconds: float) -> bool:
     attempt.send("follows")
     holder.send(hold_successor(attempt, domain))
-    # Each replicated transaction adds a row there. A lock on the gap behind them never waits, so it causes no deadlock.
+    # Each replicated transaction adds a row there, so a lock on that table holds all of them back. The first snapshot keeps
+    # InnoDB from purging the holder's row, which would leave a lock on a gap.
     applied = f"FROM mysql.gtid_slave_pos WHERE domain_id = {domain}"
     [[is_same]] = server.ask(f"""BEGIN NOT ATOMIC
-      START TRANSACTION;
-      IF {MAY_HOLD} THEN
-        SELECT COUNT(*) INTO @none {applied} AND sub_id = ~0 LOCK IN SHARE MODE;
-      END IF;
+      DECLARE CONTINUE HANDLER FOR {LOCK_WAIT_TIMEOUT} BEGIN END;
+      COMMIT;
+      IF {MAY_HOLD} THEN EXECUTE IMMEDIATE 'LOCK TABLES mysql.gtid_slave_pos READ WAIT {LOCK_SECONDS}'; END IF;
       {attempt.format_message("ready")};
       {poll(attempt.select_value("at"), HOLD_SECONDS)}
-      COMMIT;
+      EXECUTE IMMEDIATE 'UNLOCK TABLES';
+      {OPEN_SNAPSHOT};
       IF @heard IS NULL THEN {poll(attempt.select_value("at"), ANSWER_SECONDS)} END IF;
       IF @heard > 0 THEN DO MASTER_GTID_WAIT(CONCAT('{domain}-0-', @heard), {seconds}); END IF;
       {OPEN_SNAPSHOT};
