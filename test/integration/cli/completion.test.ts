@@ -35,7 +35,10 @@ test.each([
   [["doc"], ["doctor"]],
   [["demo", "--s"], ["--simulated"]],
   [["/clu"], ["/cluster"]],
-  [["run", "cluster", "ex"], ["export"]],
+  [
+    ["run", "cluster", "ex"],
+    ["export", "export-retired"],
+  ],
   [["failover", "db", ""], ["prod"]],
   [
     ["failover", "db", "prod", ""],
