@@ -51,9 +51,11 @@ export function isWorseNews(incident: ShownIncident, alert: Alert, { since, now,
   const isAfterRun = lastRunEnd > postedAt && !isFromNagios(alert);
   if (!isAfterRun && since <= postedAt) return false;
   const isLate = now - changedAt >= (alert.severity === "critical" ? aftermathMs : healingMs);
-  const causes = isAfterRun ? history.filter(({ key }) => members.includes(key)) : history;
+  const open = history.filter(({ key }) => members.includes(key));
+  const causes = isAfterRun ? open : history;
   if (listCauses(alert, causes, isLate ? "follows" : "results").length > 0) return false;
-  if (isAboutPages(alert)) return isLate;
+  // Nagios takes minutes to confirm a failing page, of which the card may long have told.
+  if (isAboutPages(alert)) return isLate && !(isFromNagios(alert) && listCauses(alert, open).length > 0);
   if (isLate || isAfterRun || history.some(({ key }) => key === alert.key)) return true;
   if (nodeFaults.includes(alert.kind) && history.some(({ kind }) => nodeFaults.includes(kind))) return true;
   const explained = history.filter((one) => isAboutPages(one) || isConsequence(one, alert));

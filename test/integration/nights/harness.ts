@@ -30,7 +30,7 @@ async function buildOnce() {
   await order(stage, "/cluster build demo");
   await stage.pass(3, 10);
   await stage.close();
-  return { stateDir, world };
+  return { stateDir, world, notices: stage.chat.messages.filter(({ runId }) => runId === null) };
 }
 
 let built: ReturnType<typeof buildOnce> | undefined;
@@ -40,6 +40,8 @@ export async function openStage(keys: object = withNights, time = "03:00"): Prom
   const [model, stateDir] = [await (built ??= buildOnce()), freshDir()];
   cpSync(model.stateDir, stateDir, { recursive: true });
   const stage = new Stage(stateDir, new World(new MovedClock(model.world.clock.now()), model.world.machines));
+  // The store knows the messages of these notices, and the bot may edit them.
+  stage.chat.messages.push(...structuredClone(model.notices));
   onTestFinished(async () => {
     await stage.close();
     rmSync(stateDir, { recursive: true });

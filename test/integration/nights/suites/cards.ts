@@ -21,7 +21,9 @@ test("the plan of a permit lists as changes only what Nonet may then do", async 
 test("an announcement asks for nothing, and says why it is withdrawn", async () => {
   const stage = await openStage();
   await awaitAnnouncement(stage, "web1");
-  expect(findCard(stage, "boots web1")?.nextStep).toBe("No action is needed. Acknowledging does not stop it.");
+  expect(findCard(stage, "boots web1")?.nextStep).toBe(
+    "Still wrong: web1 is offline at Linode. Acknowledging does not stop it.",
+  );
   await order(stage, "/nights skip demo", carol);
   await stage.visit();
   expect(findCard(stage, "boots web1")).toMatchObject({

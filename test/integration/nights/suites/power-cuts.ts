@@ -104,8 +104,9 @@ test("a node that misses one check is not in the report", async () => {
 describe("the announcement", () => {
   test("is the only thing that quiet hours let through, and calls nobody", async () => {
     const stage = await openStage();
+    const earlier = stage.chat.messages.length;
     await awaitAnnouncement(stage, "db1");
-    const [message, ...others] = stage.chat.messages.filter(({ runId }) => runId === null);
+    const [message, ...others] = stage.chat.messages.slice(earlier).filter(({ runId }) => runId === null);
     expect(others).toEqual([]);
     expect(message).toMatchObject({ mentions: [], cards: [{ title: expect.stringContaining("Nonet boots db1") }] });
     const labels = message?.cards[0]?.actions.map(({ label }) => label);
