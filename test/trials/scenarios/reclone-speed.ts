@@ -60,6 +60,8 @@ export async function measureReclone(lab: LabInUse) {
   const [active, standby] = [await harness.active("db"), await harness.standby("db")];
   await lab.countVisits(0);
   await copyBotKey(lab);
+  // After the power cuts of earlier rows, the journal takes the room that a copy needs on the lab's small disks.
+  await harness.type(`/repair disk demo ${standby.name}`);
   await harness.sql(`${drop}; ${fill}`);
   const pairs = [];
   for (let round = 0; round < rounds; round += 1) {
