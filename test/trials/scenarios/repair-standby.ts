@@ -2,6 +2,7 @@ import { databaseClient, type Harness } from "../../harness/lab/cluster.ts";
 import { report } from "../../harness/lab/open-lab.ts";
 import { dumpSites, playSteps, siteAccount, ways, type Way } from "../../harness/ways-to-differ/way.ts";
 import { submit } from "../../../src/chat/console/client.ts";
+import { replacedRowsFolder } from "../../../src/cluster/database/ops/replaced-rows.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import { typeKilled } from "../shared/kills.ts";
@@ -9,6 +10,9 @@ import { happens, underLoad, type Checks, type Operator } from "./under-load.ts"
 import { waitForTwoCopies } from "./under-writers.ts";
 
 const repair = "/repair standby demo";
+/** Some ways leave a foreign key from one of these databases to the other. */
+const dropDatabases =
+  "SET foreign_key_checks = 0; DROP DATABASE IF EXISTS site_shop_extra; DROP DATABASE IF EXISTS site_shop";
 
 /** Whether the standby has applied all that the active database had a moment ago, or has stopped. */
 async function hasSettled({ sql }: Harness, standby: string): Promise<boolean> {
@@ -36,7 +40,7 @@ async function playWay({ lab, harness, run }: Operator, way: Way): Promise<boole
     },
     settle: () => happens(60, () => hasSettled(harness, standby)),
   };
-  await harness.sql("DROP DATABASE IF EXISTS site_shop_extra; CREATE OR REPLACE DATABASE site_shop");
+  await harness.sql(`${dropDatabases}; CREATE DATABASE site_shop`);
   await playSteps(way.steps, servers);
   if (way.refusal !== undefined) await servers.runSql("site", way.refusal.sql);
   const { ok } = await lab.type(repair);
@@ -58,9 +62,9 @@ const repairWays = (chosen: readonly Way[]) =>
         });
         report(`${way.name}: ${checks[way.name] ? "equal" : "FAILED"}`);
       }
-      await operator.harness.sql(
-        "DROP DATABASE site_shop; DROP DATABASE IF EXISTS site_shop_extra; DROP USER shop@localhost",
-      );
+      await operator.harness.sql(`${dropDatabases}; DROP USER shop@localhost`);
+      // What the repairs have saved stays until people delete it, and later rows need the room.
+      await operator.run((await operator.harness.standby("db")).name, `rm -rf ${replacedRowsFolder}`);
       return checks;
     },
     { seconds: 10 },
