@@ -1,46 +1,36 @@
 // @module-tag full
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import { ClusterName } from "../../../../src/core/cluster/cluster.ts";
 import { machineOwner } from "../../../../src/config/state-dir.ts";
-import { openBotOnSimulatedNodes, type SimulatedBot } from "../../../harness/bot/simulated-bot.ts";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { openQuickEnvironment } from "../../../harness/bot/quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../../../harness/bot/simulated-bot.ts";
+import { freshDir } from "../../../harness/engine.ts";
 
-const stateDir = mkdtempSync(join(tmpdir(), "nonet-site-"));
-let simulated: SimulatedBot;
 // Nothing answers there, as at a domain that leads elsewhere.
 const site = { site: { domains: ["localhost"] }, certificates: { directory: "https://localhost:1/dir" } };
-beforeAll(async () => {
-  simulated = await openBotOnSimulatedNodes(stateDir, site);
-  await simulated.type("/cluster build demo");
-  await simulated.bot.listen();
-});
-afterAll(async () => {
-  await simulated.close();
-  rmSync(stateDir, { recursive: true });
-});
+const missingRecord = "DNS needs an A record with 198.18.128.10";
 
-test("balancers learn to answer an authority, and people hear which record is missing", async () => {
-  const { bot, type } = simulated;
-  const list = async (command: string) => JSON.stringify(await type(command));
+const ask = async ({ type }: SimulatedBot, command: string) => JSON.stringify(await type(command));
+
+test("balancers learn to answer an authority also where monitoring is off, and monitoring says which record is missing", async () => {
+  const [environment, stateDir] = [await openQuickEnvironment(), freshDir()];
+  onTestFinished(() => environment.remove());
+  const watch = { interval: 10, off: [ClusterName.parse("demo")] };
+  const unmonitored = await openBotIn(environment, stateDir, site, { watch });
+  onTestFinished(unmonitored.close);
+  await unmonitored.type("/cluster build demo");
+  await unmonitored.bot.listen();
+  await expect.poll(() => ask(unmonitored, "/runs list")).toContain("install certificate");
+  await expect.poll(() => ask(unmonitored, "/site status demo")).toContain(missingRecord);
+  await unmonitored.close();
+
+  // Monitoring begins only now: after its first look at certificates, all other periodic checks have their turn.
+  const monitored = await openBotIn(environment, stateDir, site);
+  onTestFinished(monitored.close);
+  await monitored.bot.listen();
   await expect
-    .poll(() => list("/notices list"), { timeout: 40_000 })
+    .poll(() => ask(monitored, "/notices list"), { timeout: 40_000 })
     .toContain("cannot get a certificate for localhost");
-  const overview = await bot.api.getOverview(consoleCaller(machineOwner));
-  expect(JSON.stringify(overview)).toContain("DNS needs an A record with 198.18.128.10");
-  expect(await list("/runs list")).toContain("install certificate");
-});
-
-test("certificates are looked after where monitoring is off", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "nonet-site-"));
-  const { bot, type, close } = await openBotOnSimulatedNodes(folder, site, {
-    watch: { interval: 10, off: [ClusterName.parse("demo")] },
-  });
-  await type("/cluster build demo");
-  await bot.listen();
-  await expect.poll(async () => JSON.stringify(await type("/runs list"))).toContain("install certificate");
-  await close();
-  rmSync(folder, { recursive: true });
+  expect(JSON.stringify(await monitored.bot.api.getOverview(consoleCaller(machineOwner)))).toContain(missingRecord);
 });
