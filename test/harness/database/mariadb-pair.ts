@@ -2,10 +2,10 @@ import { execFile, spawn, spawnSync, type ChildProcess } from "node:child_proces
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { cp, rename, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { freePort } from "../../../packages/fake-authority/src/free-port.ts";
 import { applierSettings } from "../../../src/cluster/database/desired/db-accounts.ts";
 import { databaseUser } from "../../../src/cluster/database/ops/mariadb.ts";
 import { peerFile, replication } from "../../../src/cluster/database/ops/replication.ts";
@@ -60,16 +60,6 @@ function installClient(folder: string): void {
   writeFileSync(join(folder, "session_settings.sql"), sessionSettings);
 }
 
-async function findFreePort(): Promise<number> {
-  const server = createServer();
-  await once(server.listen(0, address(1)), "listening");
-  const found = server.address();
-  server.close();
-  await once(server, "close");
-  if (found === null || typeof found === "string") throw new Error("no port");
-  return found.port;
-}
-
 async function waitUntilReady(server: ChildProcess): Promise<void> {
   let log = "";
   for await (const chunk of server.stderr?.iterator({ destroyOnReturn: false }) ?? []) {
@@ -92,7 +82,7 @@ export async function startPair(
 ) {
   const root = mkdtempSync(join(tmpdir(), "nonet-pair-"));
   installClient(join(root, "client"));
-  const port = await findFreePort();
+  const port = await freePort();
   const servers = new Map<number, ChildProcess>();
   const peerAccess = join(root, "peer.cnf");
   const cibFile = join(root, "cib.xml");

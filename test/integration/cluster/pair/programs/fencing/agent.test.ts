@@ -2,6 +2,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { freePort } from "../../../../../../packages/fake-authority/src/free-port.ts";
 import { startBench, token, until, type Bench } from "../../../../../../packages/lab/test/api/harness.ts";
 import { aLinode, installAgent, statusOf, type Outcome } from "./agent.ts";
 
@@ -157,10 +158,7 @@ describe("what passes is waited for", () => {
     expect(outcome.stderr).toContain("the API answered 502: Bad Gateway; gave up after 2 s");
   });
   test("but not for ever: nobody there, nobody who answers", async () => {
-    const nobody = createServer().listen(0, "127.0.0.1");
-    await new Promise((resolve) => nobody.once("listening", resolve));
-    const { port } = nobody.address() as AddressInfo;
-    await new Promise((resolve) => nobody.close(resolve));
+    const port = await freePort();
     const there = await fencingToken({ action: "off", api_url: `http://127.0.0.1:${port}`, power_timeout: 2 });
     expect(there).toMatchObject({ code: 4, stdout: "" });
     expect(there.stderr).toContain("cannot be reached: [Errno 111] Connection refused");
