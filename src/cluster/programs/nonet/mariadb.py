@@ -13,8 +13,8 @@ from .sql import to_bytes, to_text
 
 # Codes of MariaDB's errors.
 ACCESS_DENIED, UNKNOWN_DATABASE, TABLE_ACCESS_DENIED, UNKNOWN_TABLE, NO_SERVER = 1045, 1049, 1142, 1146, 2002
-# A wait that timed out, and a deadlock.
-LOCK_ERRORS = {1205, 1213}
+LOCK_WAIT_TIMEOUT, DEADLOCK = 1205, 1213
+LOCK_ERRORS = {LOCK_WAIT_TIMEOUT, DEADLOCK}
 CLIENT_ERRORS = range(2000, 3000)
 # Also a shutdown, and a killed connection.
 CONNECTION_ERRORS = {1053, 1927, *CLIENT_ERRORS}

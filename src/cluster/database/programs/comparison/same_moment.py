@@ -17,7 +17,7 @@ import time
 from itertools import count
 
 from nonet.gtid import get_last_number, parse_gtid, parse_position
-from nonet.mariadb import LOCK_ERRORS, DatabaseError, Server
+from nonet.mariadb import LOCK_ERRORS, LOCK_WAIT_TIMEOUT, DatabaseError, Server
 from nonet.session import Session, StatementError
 
 # Seconds after which a server that owes a short answer counts as hung.
@@ -33,7 +33,6 @@ LOCK_SECONDS = 1
 # Both are so unless people have changed them: replication outwaits a hold, and a hold is a transaction.
 MAY_HOLD = f"""@@global.innodb_lock_wait_timeout > {HOLD_SECONDS} AND EXISTS (SELECT 1 FROM information_schema.tables
   WHERE table_schema = 'mysql' AND table_name = 'gtid_slave_pos' AND engine = 'InnoDB')"""
-LOCK_WAIT_TIMEOUT = 1205
 OUTCOMES = ("aligned", "missed", "busy", "stopped")
 OPEN_SNAPSHOT = "START TRANSACTION WITH CONSISTENT SNAPSHOT"
 
