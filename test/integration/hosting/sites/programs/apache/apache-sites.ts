@@ -71,3 +71,6 @@ export async function startApacheSites(sites: readonly { readonly name: string; 
 }
 
 export type ApacheSites = Awaited<ReturnType<typeof startApacheSites>>;
+
+/** A `.htaccess` with these rules of mod_rewrite. */
+export const rewrite = (...rules: string[]): string => ["RewriteEngine On", ...rules, ""].join("\n");
