@@ -9,6 +9,10 @@ import { formatSeconds, judge } from "./under-load.ts";
 const waitForTurn = `touch /run/before-update
 timeout 600 sh -c 'until find /var/lib/nonet/previous /run/after-update -newer /run/before-update 2>/dev/null | grep -q .; do sleep 0.1; done'`;
 
+/** Saved files count once their marker exists: without it the saving was cut short, and nothing is restored from them. */
+const listEmptyFiles = `find /usr/lib/nonet -type f -empty
+[ -z "$(find /var/lib/nonet/previous -maxdepth 1 -type f)" ] || find /var/lib/nonet/previous/files -type f -empty`;
+
 /** Updates the bot, and builds. The active database loses its power when its turn begins, or else after the build. */
 export async function interruptUpdate(lab: LabInUse) {
   const { harness, type, installation } = lab;
@@ -28,7 +32,7 @@ export async function interruptUpdate(lab: LabInUse) {
     type("/cluster build demo").then(() => harness.run(name, "touch /run/after-update").catch(String));
   const [hasTakenOver] = await Promise.all([cutPower(), build()]);
   const { commands } = await recover(harness);
-  const empty = await harness.run(name, "find /usr/lib/nonet /var/lib/nonet/previous -type f -empty");
+  const empty = await harness.run(name, listEmptyFiles);
   const built = await type("/cluster build demo");
   const written = await writers.finish();
   const restored = await withRestored(harness, before.until, (node, client) => sumTables(harness, node, client));
@@ -39,5 +43,5 @@ export async function interruptUpdate(lab: LabInUse) {
     "both databases have all writes": written.lost + written.duplicated === 0 && written.checked.length === 2,
     "the old backup restores": listDifferences(before.live, restored).length === 0,
   });
-  return { ...judged, commands, written, figure: `writes paused for ${formatSeconds(written.longestGapMs)}` };
+  return { ...judged, commands, empty, written, figure: `writes paused for ${formatSeconds(written.longestGapMs)}` };
 }
