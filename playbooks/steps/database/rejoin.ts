@@ -16,6 +16,7 @@ import {
   positions,
   countTransactions,
   slavePosition,
+  formatCopyState,
   formatGtidRange,
   type GtidRange,
   type Positions,
@@ -187,7 +188,10 @@ async function prepareReplication(run: Run, pair: ReturningNode, phase: RejoinPh
     const position = slavePosition(unionPositions(positions(seed), positions(state.applied)));
     const emptied = desiredItem(emptiedMemoryTables, { id: `${run.id}-${node.name}` });
     for (const database of [node, from]) await convergeNode(context, cluster, database, emptied, 120_000);
-    await convergeNode(context, cluster, node, desiredItem(gtidPosition, { position }));
+    const source = await readFact(context, cluster, from, databaseState);
+    if (source === null) throw notReadyError(pair, `MariaDB does not answer on ${from.name}.`);
+    const logged = formatCopyState(positions(position), holdings(source));
+    await convergeNode(context, cluster, node, desiredItem(gtidPosition, { position: logged }));
     await convergeNode(context, cluster, from, desiredItem(ownWrites, { since: position }));
     return { sentence: `Replication continues at ${position}.`, changed: 1 };
   });

@@ -210,7 +210,7 @@ export const upgradedTables = operation({
 
 /**
  * The GTID position from which a server that was started from a copy replicates: `1-1-7103,2-2-11745`, domains
- * ascending.
+ * ascending. Where several servers have written in a domain, each may be named, the latest last.
  */
 const SlavePosition = z.strictObject({ position: z.string().regex(/^(\d+-\d+-\d+(,\d+-\d+-\d+)*)?$/) });
 
@@ -228,12 +228,16 @@ export const gtidPosition = operation({
     const [received = "", logged = ""] = output.trim().split("|");
     // A copy may bring the right gtid_slave_pos from its source while its binary log state is still empty; that does
     // not count as set.
-    const isLogged = difference(positions(received), positions(logged)).length === 0;
-    return wants.map(() => ({ position: isLogged ? slavePosition(positions(received)) : "" }));
+    const isLogged = (gtids: string) => difference(positions(gtids), positions(logged)).length === 0;
+    const have = slavePosition(positions(received));
+    return wants.map(({ position }) => {
+      if (have === slavePosition(positions(position))) return { position: isLogged(position) ? position : "" };
+      return { position: isLogged(have) ? have : "" };
+    });
   },
   apply({ position }) {
-    const from = sqlText(position);
-    const sql = `STOP SLAVE;\nRESET MASTER;\nSET GLOBAL gtid_binlog_state=${from};\nSET GLOBAL gtid_slave_pos=${from};\n`;
+    const from = sqlText(slavePosition(positions(position)));
+    const sql = `STOP SLAVE;\nRESET MASTER;\nSET GLOBAL gtid_binlog_state=${sqlText(position)};\nSET GLOBAL gtid_slave_pos=${from};\n`;
     return [runScript(runSql, new Secret(sql))];
   },
 });

@@ -78,6 +78,21 @@ export function slavePosition(all: Positions): string {
     .join(",");
 }
 
+/**
+ * Formats the `gtid_binlog_state` of a copy. A position names only the last server that wrote in each domain, so the source's
+ * GTIDs of earlier servers are added; without them the copy would seem to lack those transactions for good. MariaDB takes the
+ * last entry of a domain for its position.
+ */
+export function formatCopyState(position: Positions, source: Positions): string {
+  const readDomain = (place: string) => Number(place.split("-")[0]);
+  const ends = new Map([...position].map(([place, sequence]) => [readDomain(place), sequence]));
+  const earlier = [...source].filter(([place, sequence]) => sequence < (ends.get(readDomain(place)) ?? 0n));
+  return [...unionPositions(position, new Map(earlier))]
+    .toSorted(([a, first], [b, second]) => readDomain(a) - readDomain(b) || Number(first - second))
+    .map(([place, sequence]) => `${place}-${sequence}`)
+    .join(",");
+}
+
 /** A server's GTIDs, and whether it accepts writes. */
 export interface ReplicationPeer extends Holdings {
   readonly writes: boolean;

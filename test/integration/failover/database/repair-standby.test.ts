@@ -90,6 +90,18 @@ describe("the first button ends with equal copies", { timeout: 240_000 }, () => 
     ).toBe("came\ngone");
   });
 
+  test("where another server has written in the active one's GTID domain, as a replayed binary log does", async () => {
+    const bot = await openStandbyBot();
+    await bot.play([createRows("t", 5)]);
+    bot.pair.sql(1, "SET server_id = 7; INSERT INTO site_shop.t VALUES (6, 6)");
+    await bot.play([write("INSERT INTO t VALUES (7, 7)"), damage("DELETE FROM t WHERE id = 1")]);
+    await bot.compare();
+    await pressFirstButton(bot);
+    const [active, standby] = [1, 2].map((index) => bot.pair.sql(index, "SELECT @@gtid_binlog_state"));
+    expect(active).toContain("1-7-");
+    expect(standby?.split(",").toSorted()).toEqual(active?.split(",").toSorted());
+  });
+
   test("after an earlier release has dropped a table in a repair, and left its mark", full, async () => {
     const bot = await openStandbyBot();
     await bot.play([createRows("t", 5), damage("RENAME TABLE t TO sys.nonet_copy"), write("DELETE FROM t LIMIT 1")]);

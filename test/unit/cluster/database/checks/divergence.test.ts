@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import {
   findReplicationRisk,
+  formatCopyState,
   slavePosition,
   positions,
   type ReplicationPeer,
@@ -92,4 +93,14 @@ describe("whether replication may begin", () => {
 
 it("keeps one transaction of each domain as the position", () => {
   expect(slavePosition(positions("10-1-3,2-2-11745,1-1-7103,1-2-7104"))).toBe("1-2-7104,2-2-11745,10-1-3");
+});
+
+it.for([
+  ["1-1-5,2-2-90", "1-1-5,2-2-99", "1-1-5,2-2-90"],
+  ["1-1-5,2-2-90", "2-2-99,2-7-40,1-1-5,2-1-41", "1-1-5,2-7-40,2-1-41,2-2-90"],
+  // What was written after the copy is left to replication.
+  ["2-2-90", "1-1-1,2-7-91,2-2-92", "2-2-90"],
+  ["", "1-1-1", ""],
+])("gives a copy at %s of a server with %s the state %s", ([position = "", source = "", state]) => {
+  expect(formatCopyState(positions(position), positions(source))).toBe(state);
 });
