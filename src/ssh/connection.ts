@@ -208,9 +208,9 @@ export class PersistentConnection implements Connection {
     return this.#link?.gone.aborted === false ? this.#link : undefined;
   }
 
-  /** The connection that is open, or a new one. */
+  /** The connection that is open, or a new one. Between two tries another call may have opened it; a second one would never be closed. */
   async #warm(signal: AbortSignal): Promise<Link> {
-    return this.#open() ?? (await retryConnect(() => this.#reopen(), signal, this.#timing));
+    return this.#open() ?? (await retryConnect(async () => this.#open() ?? this.#reopen(), signal, this.#timing));
   }
 
   /** One try, shared by all who wait for it. */

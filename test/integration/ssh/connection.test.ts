@@ -1,6 +1,7 @@
 // @module-tag ci
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { array, assert, asyncProperty } from "fast-check";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { Secret } from "../../../src/core/util/secret.ts";
@@ -220,6 +221,21 @@ describe.skipIf(noSshd !== undefined)(
       expect(await failure(target.exec(sh`true`, { signal: AbortSignal.abort() }))).toMatchObject({
         code: "cancelled",
       });
+    });
+
+    test("a call that has paused between tries uses the connection that another has opened meanwhile", async () => {
+      const refused = Promise.withResolvers<void>();
+      const onRoundTrip = (trip: RoundTrip) => void (trip.failed === null ? trips.push(trip) : refused.resolve());
+      const timing = { ...quick, keepTryingMs: 60_000, pauseMs: 3000 };
+      const target = newFleet({ timing, onRoundTrip }).target(
+        node({ port: await freePort(), otherPorts: [sshd.port] }),
+      );
+      const paused = target.exec(sh`true`, { signal });
+      await refused.promise;
+      // The next turn of the event loop, in which the first try has ended.
+      await setImmediate();
+      await Promise.all([target.exec(sh`true`, { signal }), paused]);
+      expect(trips.filter(({ kind }) => kind === "connect")).toHaveLength(1);
     });
 
     test("output is capped and its end is kept", async () => {
