@@ -59,6 +59,7 @@ const testPackages: readonly string[] = [
   "php-twig",
   "mariadb-server",
   "mariadb-backup",
+  "zstd",
   "corosync",
   "corosync-qnetd",
   "corosync-qdevice",

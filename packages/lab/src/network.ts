@@ -61,7 +61,7 @@ export async function makeRouter(lab: Lab): Promise<void> {
     const other = /dev (\S+)/.exec(taken)?.[1] ?? "?";
     throw new LabError(
       `The addresses ${lab.net}.0.0/16 are in use by the network card "${other}", probably of another lab. ` +
-        "Take that lab down, or set LAB_NET=198.19 for this one.",
+        `Take that lab down, or set LAB_NET=${lab.net === "198.18" ? "198.19" : "198.18"} for this one.`,
     );
   }
   await run("ip", ["netns", "add", name]);

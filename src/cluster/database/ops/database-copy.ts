@@ -51,9 +51,9 @@ ${copyServer} stream "$dir" ${options}`;
  */
 export const sendCopy: Script = joinScripts([beginNewLog, streamServer([])]);
 
-/** Pipes one command into another, and fails if either does. */
+/** Pipes one command into another, and fails if either does. Without `--norc`, what root's `.bashrc` prints would come first. */
 const pipe = (first: Script, second: Script): Script =>
-  sh`bash -o pipefail -c ${sh`(${includeScript(first)}) | ${includeScript(second)}`}`;
+  sh`bash --norc -o pipefail -c ${sh`(${includeScript(first)}) | ${includeScript(second)}`}`;
 
 /**
  * Streams a physical copy of the server, compressed with zstd, because relaying it through the bot is the slowest part

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { toFailure } from "../../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
+import { includeScript, sh } from "../../../../src/core/cluster/shell.ts";
 import { databaseSize, copyPosition } from "../../../../src/cluster/database/ops/facts/database-size.ts";
 import { databaseState, isReplicating } from "../../../../src/cluster/database/ops/facts/database.ts";
 import {
@@ -19,6 +20,7 @@ import {
   slavePosition,
 } from "../../../../src/cluster/database/ops/gtid.ts";
 import {
+  copyFormats,
   gtidPosition,
   oldData,
   ownWrites,
@@ -31,7 +33,7 @@ import { present } from "../../../harness/rendered-files.ts";
 import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 
 const here = present("mariadbd") && present("mariadb-install-db");
-const copies = present("mariadb-backup") && present("mbstream");
+const copies = present("mariadb-backup") && present("mbstream") && present("zstd");
 
 /** A power cut took db1 with writes that db2 never got; db2 has written since. One story, told in its order. */
 describe.runIf(here)("a database that comes back with what nobody else has", () => {
@@ -127,7 +129,9 @@ describe.runIf(here)("a database that comes back with what nobody else has", () 
 
   test.runIf(copies)("a copy of the writer takes its place, and both replicate from one another again", async () => {
     await pair.kill(1);
-    expect(pair.pipe(2, sendCopy, 1, receiveCopy("run-1")).code).toBe(0);
+    // Debian's bash reads ~/.bashrc wherever it finds itself below sshd, and what that prints would spoil the copy.
+    const sendOverSsh = sh`echo 'echo hello' >~/.bashrc; export SSH_CLIENT=bot SHLVL=0; ${includeScript(copyFormats.packed.send)}`;
+    expect(pair.pipe(2, sendOverSsh, 1, receiveCopy("run-1", "packed")).code).toBe(0);
     // While the copy was on its way, the writer went on.
     pair.sql(2, "INSERT INTO site.orders VALUES (14, 'meanwhile')");
     pair.converge(1, desiredItem(seededData, { seed: "run-1" }));
