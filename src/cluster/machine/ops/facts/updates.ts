@@ -26,10 +26,13 @@ export interface Updates {
   readonly keptBack: number;
 }
 
+/** Options that make apt keep its caches in memory, because they exceed the file size that a fact may write. */
+const cachesInMemory = ["-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache="];
+
 /**
- * Simulates an upgrade, without fetching or changing anything. apt keeps its caches in memory, because they exceed the
- * file size that a fact may write. It takes no lock, and runs at the lowest CPU and I/O priority. Measured: 1 to 3 s of
- * a processor and 84 MB with all of Debian 12. Held packages are included, because they need their updates too.
+ * Simulates an upgrade, without fetching or changing anything. apt takes no lock, and runs at the lowest CPU and I/O
+ * priority. Measured: 1 to 3 s of a processor and 84 MB with all of Debian 12. Held packages are included, because they
+ * need their updates too.
  */
 export const updates: Fact<Updates> = {
   name: "updates",
@@ -39,7 +42,7 @@ for list in $lists; do
   # The mirror's time of it, and when it came: apt touches neither when nothing is new.
   stat -c "list $now %Y %Z" "$list" || exit 1
 done
-found=$(nice -n 19 ionice -c 3 apt-get -s -q -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= \
+found=$(nice -n 19 ionice -c 3 apt-get -s -q ${cachesInMemory} \
   -o Debug::NoLocking=1 -o APT::Ignore-Hold=1 dist-upgrade) || exit 1
 printf '%s\n' "$found" | grep -E '^Inst |^[0-9]+ upgraded, '
 echo complete`,
@@ -89,7 +92,7 @@ function ageOf(line: string): number {
 /** Packages on hold: `apt-mark hold`. */
 export const heldPackages: Fact<readonly string[]> = {
   name: "held packages",
-  script: sh`apt-mark showhold`,
+  script: sh`apt-mark ${cachesInMemory} showhold`,
   parse: nonEmptyLines,
 };
 

@@ -1,10 +1,11 @@
 // @module-tag ci
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { present, putBelow } from "../../../../harness/rendered-files.ts";
+import { heldPackages, updates } from "../../../../../src/cluster/machine/ops/facts/updates.ts";
 import { readShellFunctions } from "../../../../../src/core/cluster/node-program.ts";
 import { sha256 } from "../../../../../src/core/util/hash.ts";
 
@@ -39,4 +40,21 @@ test.runIf(present("apt-get"))("a dead source of another vendor is named; a dead
 
   writeFileSync(`${root}/debian/Release`, release.replace("01 Jan", "02 Jan").replace(/ [0-9a-f]{8}/, " 00000000"));
   expect(fetchLists()).toMatchObject({ status: 1, stderr: expect.stringContaining(`${root}/debian`) });
+});
+
+test.runIf(present("apt-get"))("the facts about packages write no cache, which would be too large for a fact", () => {
+  const node = join(root, "node");
+  const files = {
+    "/etc/apt/sources.list": "",
+    "/var/lib/apt/lists/partial/.keep": "",
+    "/var/cache/apt/.keep": "",
+    "/var/lib/dpkg/status": "Package: tree\nStatus: hold ok installed\nVersion: 1\nArchitecture: all\n",
+    "/apt.conf": `Dir "${node}";\nDir::State::status "${node}/var/lib/dpkg/status";\n`,
+  };
+  putBelow(node, new Map(Object.entries(files)));
+  const env = { PATH: process.env["PATH"], APT_CONFIG: `${node}/apt.conf` };
+  const run = (script: string) => execFileSync("sh", ["-c", script], { env, encoding: "utf8", stdio: "pipe" });
+  expect(heldPackages.parse(run(heldPackages.script))).toEqual(["tree"]);
+  expect(updates.parse(run(updates.script)).updates).toEqual([]);
+  expect(readdirSync(`${node}/var/cache/apt`).filter((name) => name.includes("pkgcache"))).toEqual([]);
 });
