@@ -190,11 +190,12 @@ export const loseRegion =
     const backedUp = lab.orders.get(store.name)?.length ?? 0;
     await happens(120, () => (lab.orders.get(store.name)?.length ?? 0) >= backedUp + 5);
 
+    const earlier = (await createOperator(lab).listNotices()).map(({ key }) => key);
     if (wantsTicket) await faultApi(stateDir, { addressTicket: true });
     await faultRegion(stateDir, account.region, fault);
     await lab.countVisits(0);
     if (losesBot) await loseBot(lab, account, sheet);
-    const notices = await awaitButton(lab, "/failover region demo");
+    const notices = (await awaitButton(lab, "/failover region demo")).filter((key) => !earlier.includes(key));
     const moved = await moveAndMeasure(lab, account, "/failover region demo");
     const isAtOwnAddress = harness.address === harness.node("lb1").ipv4.address;
     await lab.countVisits();
