@@ -42,6 +42,8 @@ export class Stage {
   closesAt: (event: RunEvent) => boolean = () => false;
   readonly #stateDir: string;
   readonly #unfinished = new Set<string>();
+  /** Runs whose end monitoring has not heard of yet. */
+  readonly #ended: string[] = [];
   #bot: NightBot | undefined;
   #closing: Promise<void> | undefined;
   #visitedAt = 0;
@@ -92,6 +94,7 @@ export class Stage {
     if (["run.queued", "run.started", "approval.decided"].includes(event.kind)) this.#unfinished.add(event.runId);
     if (["run.finished", "run.waiting", "approval.requested"].includes(event.kind))
       this.#unfinished.delete(event.runId);
+    if (event.kind === "run.finished") this.#ended.push(event.runId);
     if (!this.isClosed() && this.closesAt(event)) void this.close();
     this.#wake();
   }
@@ -111,8 +114,21 @@ export class Stage {
       await new Promise<void>((resolve) => void (this.#wake = resolve));
     const undelivered = `select 1 from outbox where delivered_at is null and failed is null and kind <> 'line'
       and place like 'slack:%'`;
-    while (!this.isClosed() && this.chat.behavior === "well" && (await this.bot.state.store.get(undelivered)))
+    while (!this.isClosed() && this.chat.behavior === "well" && (await this.bot.state.store.get(undelivered))) {
+      await this.#checkAfterRuns();
       await new Promise(setImmediate);
+    }
+  }
+
+  /** The result of a change waits for the next check round, which a bot starts as soon as the run has ended. */
+  async #checkAfterRuns(): Promise<void> {
+    const { monitor } = this.bot;
+    for (const runId of this.#ended.splice(0)) {
+      const { cluster, risk } = await this.view(runId);
+      if (cluster !== null && risk !== "read") monitor.checkSoon(cluster);
+    }
+    await monitor.begin();
+    await monitor.rest();
   }
 
   /** Moves the clock, and does what the bot's loops do: a check round, and twice a minute a visit of the keeper. */
