@@ -10,7 +10,7 @@ import { completePlan, type Plan, type PlanDetails, type Risk } from "./plan.ts"
 import type { PlanCoverage } from "./plan-coverage.ts";
 import type { Services } from "./services.ts";
 import type { Table } from "../cards/table.ts";
-import { joinWithAnd } from "../util/format.ts";
+import { endSentence, joinWithAnd } from "../util/format.ts";
 import { clusterOptions } from "../command/option.ts";
 
 /** A named procedure with typed input: plans its changes, then runs as a series of durable steps. */
@@ -233,7 +233,8 @@ export async function runInParallel<A, T>(items: readonly A[], work: (item: A) =
   const also = others.flatMap(({ code, node, message }) =>
     code === "cancelled" ? [] : [`${node === undefined ? "" : `${node}: `}${message}`],
   );
-  const message = also.length === 0 ? first.message : `${first.message} Also failed: ${also.join(" ")}`;
+  const message =
+    also.length === 0 ? first.message : `${endSentence(first.message)} Also failed: ${also.map(endSentence).join(" ")}`;
   const states = [first, ...others.filter(({ code }) => code === "cancelled")].flatMap(({ state }) => state ?? []);
   throw new OpsError({ ...first, message, ...(states.length === 0 ? {} : { state: [...new Set(states)].join(" ") }) });
 }

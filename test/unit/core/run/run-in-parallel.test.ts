@@ -32,6 +32,13 @@ test("reports the state of cancelled nodes, but not their cancellation as a furt
   });
 });
 
+test("ends each message as a sentence, also one that ends in the words of a program", async () => {
+  const fail = (node: string) => Promise.reject(new OpsError({ code: "action_failed", node, message: "apt: no lock" }));
+  await expect(runInParallel(["db1", "db2", "web1"], fail)).rejects.toMatchObject({
+    message: "apt: no lock. Also failed: db2: apt: no lock. web1: apt: no lock.",
+  });
+});
+
 test("a store that is away is not taken for a failure of what it broke off", async () => {
   const failures = [
     new OpsError({ code: "cancelled", message: "It was cancelled." }),
