@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { measureWait } from "../../harness/poll-until.ts";
+import { measureWait, pollUntil } from "../../harness/poll-until.ts";
 import { countStatuses, sendLoadDuring, type Answer } from "../../harness/serving/load.ts";
 import { fillSites, usualSites } from "../../harness/lab/in-use/sites.ts";
 import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
@@ -27,6 +27,13 @@ export const sicknesses = {
     const heal = await harness.inject("web2:host-down");
     return async () => {
       await heal();
+      // A machine that still boots is refused, with the advice to try again.
+      const hasBooted = () =>
+        harness.run("web2", "systemctl is-system-running | grep -qE '^(running|degraded)'").then(
+          () => true,
+          () => false,
+        );
+      await pollUntil("web2 has booted", hasBooted, 120, 500);
       await harness.type("/node rejoin demo web2");
     };
   },
