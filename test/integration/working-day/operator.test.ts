@@ -19,11 +19,13 @@ async function play(...options: readonly string[]) {
   return { codes: results.map(({ violations }) => violations.map(({ code }) => code)), transcripts };
 }
 
-test.for([
-  ["slack", "1-3"],
-  ["discord", "4-6"],
-] as const)("whoever has only %s knows the truth, and its buttons lead out", async ([chat, seeds]) => {
-  const { codes, transcripts } = await play("--chat", chat, "--seeds", seeds);
+test("whoever has only Slack knows the truth, and its buttons lead out", async () => {
+  const { codes, transcripts } = await play("--chat", "slack", "--seeds", "1-3");
+  expect(codes, transcripts).toEqual([[], [], []]);
+});
+
+test("whoever has only Discord knows the truth, and its buttons lead out", { tags: "ci" }, async () => {
+  const { codes, transcripts } = await play("--chat", "discord", "--seeds", "4-6");
   expect(codes, transcripts).toEqual([[], [], []]);
 });
 

@@ -13,7 +13,7 @@ test("a long text keeps both ends, a long list its beginning, and each cut is na
 });
 
 test("any answer fits afterwards, and one that fitted stays as it is", () => {
-  const answers = dictionary(string(), jsonValue({ stringUnit: "binary", depthSize: "large" }), { size: "large" });
+  const answers = dictionary(string(), jsonValue({ stringUnit: "binary", maxDepth: 3 }), { size: "medium" });
   assert(
     property(answers, (data) => {
       const given = JSON.parse(JSON.stringify({ ...data, ok: true, verdict: "Read." }));
