@@ -40,7 +40,9 @@ export async function runInside(
   const leader = await initPidOf(process);
   if (leader === null) throw new LabError(`${machine.label} is still starting; try again in a second.`);
   const into = ["--target", String(leader.pid), "--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root"];
-  return attempt("nsenter", [...into, "--", "/usr/bin/env", "-i", path, "HOME=/root", "LC_ALL=C.UTF-8", ...command], {
-    input,
-  });
+  // A shutdown stops all processes for a moment. If nsenter were the command's parent, it would stop with it and never go on, and
+  // the machine could not end. `timeout` without a limit only waits.
+  const parent = ["/usr/bin/timeout", "--foreground", "0"];
+  const environment = ["/usr/bin/env", "-i", path, "HOME=/root", "LC_ALL=C.UTF-8"];
+  return attempt("nsenter", [...into, "--no-fork", "--", ...parent, ...environment, ...command], { input });
 }

@@ -168,6 +168,12 @@ describe.skipIf(reason !== null)("real machines", () => {
     expect((await inside(container, "tree", "--version")).code).toBe(0);
   });
 
+  it("waits for a command that is stopped for a moment, as at a shutdown", async () => {
+    const resume = "until grep -q 'State:.T' /proc/$$/status; do :; done; kill -CONT $$";
+    const { stdout } = await inside(container, "sh", "-c", `(${resume}) & kill -STOP $$; echo ended`);
+    expect(stdout).toBe("ended\n");
+  });
+
   it("passes the exit code of a command on", async () => {
     expect((await inside(container, "sh", "-c", "exit 7")).code).toBe(7);
     expect((await inside(vm, "sh", "-c", "exit 7")).code).toBe(7);
