@@ -4,7 +4,7 @@ import { asProcedure } from "../../src/core/cluster/converge.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { nodeStep, playbook, type Run } from "../../src/core/run/playbook.ts";
 import { convergeNode, observeValue } from "../../src/cluster/observation/query-node.ts";
-import { balancerUnit, certificateItems } from "../../src/features/hosting/traffic/desired/certificates.ts";
+import { certificateItems, certificateReload } from "../../src/features/hosting/traffic/desired/certificates.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
 
@@ -49,11 +49,11 @@ function installOnBalancer(run: Run, cluster: Cluster, lb: Node): Promise<boolea
     // They are all that this playbook may change, so it needs no plan.
     const stages = asProcedure([
       { name: "certificates", items: certificateItems(cluster, secrets) },
-      { name: "balancer", items: [balancerUnit()] },
+      { name: "balancer", items: [certificateReload] },
     ]);
 
     const result = await observeValue(context, () => convergeNode(context, cluster, lb, stages, deadlineMs));
     if (!result.known) return { sentence: result.why, value: false };
-    return { sentence: "nginx has loaded the certificates.", value: true, changed: result.value.changed.length };
+    return { sentence: "nginx has the certificates.", value: true, changed: result.value.changed.length };
   });
 }

@@ -79,7 +79,7 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
       items: placeDirectives(listOwnDirectives(cluster, "lb"), items, certificates),
       validate: [["nginx", "-t", "-q"]],
     },
-    { name: "balancer", items: [balancerUnit(conf, authority, trafficFolder, luaFolder)] },
+    { name: "balancer", items: [balancerUnit([conf, authority, trafficFolder, luaFolder])] },
     ...flagStages,
   ];
 }

@@ -59,7 +59,7 @@ async function removeDownMark(context: PlanContext, cluster: Cluster, lb: Node, 
   if (want === have) return;
   const stages = [
     { name: "web servers", items: [fileItem(balancerConfPath, want)] },
-    { name: "balancer", items: [balancerUnit(balancerConfPath)] },
+    { name: "balancer", items: [balancerUnit([balancerConfPath])] },
   ];
   await convergeNode(context, cluster, lb, asProcedure(stages), 60_000);
 }

@@ -8,7 +8,7 @@ import { installCertificate } from "../../../playbooks/sites/install-certificate
 import { listInService, type Cluster } from "../../core/cluster/cluster.ts";
 import { findDifferences } from "../../core/cluster/converge.ts";
 import type { Services } from "../../core/run/services.ts";
-import { balancerUnit, certificateItems } from "../../features/hosting/traffic/desired/certificates.ts";
+import { certificateItems, certificateReload } from "../../features/hosting/traffic/desired/certificates.ts";
 import type { Engine } from "../../engine/engine.ts";
 
 const deadlineMs = 30_000;
@@ -25,7 +25,7 @@ export function createCertificateJob(
   async function isInstalled(cluster: Cluster): Promise<boolean> {
     const { name } = cluster.blueprint;
     const blueprint = await loadAppliedBlueprint(services, name);
-    const items = [...certificateItems({ ...cluster, blueprint }, await vault.secrets(name)), balancerUnit()];
+    const items = [...certificateItems({ ...cluster, blueprint }, await vault.secrets(name)), certificateReload];
     const differences = await Promise.all(
       listInService(cluster, "lb").map((lb) =>
         // A balancer that does not answer is checked again later.

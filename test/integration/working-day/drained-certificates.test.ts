@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { installCertificate } from "../../../playbooks/sites/install-certificate.ts";
+import { unit } from "../../../src/cluster/machine/ops/systemd.ts";
+import { certificateReload } from "../../../src/features/hosting/traffic/desired/certificates.ts";
 import type { Run, StepName } from "../../../src/core/run/playbook.ts";
 
 test("new certificates leave a drained load balancer alone", async () => {
@@ -15,4 +17,10 @@ test("new certificates leave a drained load balancer alone", async () => {
   };
   expect(await installCertificate.run(run as unknown as Run, { cluster: blueprint.name })).toMatchObject({ ok: true });
   expect(reached).toEqual(["lb1"]);
+});
+
+test("new certificates reload an nginx that runs, and leave it to Pacemaker to start one", () => {
+  const want = unit.state.parse(certificateReload.want);
+  expect(unit.diff({ ...want, fresh: false }, want)).toMatchObject([{ field: "configuration", want: "reload" }]);
+  expect(unit.diff({ ...want, running: false }, want)).toEqual([]);
 });

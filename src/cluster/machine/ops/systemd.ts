@@ -15,6 +15,8 @@ const Unit = z.strictObject({
   unit: UnitName,
   running: z.boolean(),
   enabled: z.boolean(),
+  /** If set, a unit that does not run is left alone; it reads its files when something else starts it. */
+  staysStopped: z.literal(true).optional(),
   /** Files, or folders with the files in them, that the unit reads when it starts. */
   watch: z.array(Path),
   onChange: z.enum(["reload", "restart", "none"]),
@@ -50,6 +52,7 @@ export const unit = operationWithReader(unitReader, {
     return { ...want, running, enabled, fresh: !running || changed <= Math.max(startTime, stamped) || isUnchanged };
   },
   diff(have, want) {
+    if (want.staysStopped && have?.running !== true) return [];
     const changes = [
       ...diffField("state", have && word(have.running), word(want.running)),
       ...diffField("at boot", have && atBoot(have.enabled), atBoot(want.enabled)),
@@ -119,7 +122,7 @@ mv -f ${`${stamp}.next`} ${stamp}`,
 }
 
 /** The options of `unitItem`. */
-export type UnitMore = Partial<Pick<Unit, "running" | "enabled" | "watch" | "onChange" | "restartCost" | "validate">>;
+export type UnitMore = Partial<Omit<Unit, "unit" | "fresh">>;
 
 /**
  * A unit that runs now and at boot; it is restarted when something watched changes, unless told otherwise. That restart counts as an

@@ -6,7 +6,7 @@ import { withKey, type ClusterSecrets } from "../../../../core/cluster/secrets.t
 import { assignCertificates } from "../../../../core/cluster/site-certificates.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { absentItem, directoryItem } from "../../../../cluster/machine/ops/paths.ts";
-import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
+import { unitItem, type UnitMore } from "../../../../cluster/machine/ops/systemd.ts";
 import { forwardingFile, forwardingItem } from "../../../../cluster/balancer/desired/forwarding.ts";
 import {
   listen,
@@ -91,10 +91,17 @@ export function certificateItems({ blueprint }: Cluster, { site, acme }: Cluster
 }
 
 /** nginx on a balancer, which reloads its configuration without closing connections. Pacemaker starts it at boot. */
-export const balancerUnit = (...watched: readonly string[]): DesiredItem =>
+export const balancerUnit = (watched: readonly string[], more: UnitMore = {}): DesiredItem =>
   unitItem("nginx.service", {
     enabled: false,
     watch: [...watched, defaultCertificateFile, forwardingFile, trustedFolder],
     onChange: "reload",
     validate: ["nginx", "-t", "-q"],
+    ...more,
   });
+
+/**
+ * Reloads nginx for new certificates, but never starts it. If Pacemaker's first look after a boot finds nginx in the middle of a
+ * start, the public address waits 80 s for that look to time out.
+ */
+export const certificateReload: DesiredItem = balancerUnit([], { staysStopped: true });
