@@ -15,7 +15,7 @@ await once(process, "message");
 await discord.until(() => discord.context.commands.of(ids.guild).length > 0);
 process.send?.({ line: await measure(discord) });
 await discord.close();
-process.disconnect();
+process.disconnect?.();
 
 async function measure(discord: FakeDiscord): Promise<object> {
   const alice = discord.as(ids.alice).in(ids.ops);

@@ -110,7 +110,6 @@ const computingFiles = "src/core/(util/hash|cluster/certificate|cluster/node-pro
 /** Each library that touches the outside world has one home. */
 const homes: Readonly<Record<string, string>> = {
   "src/(ssh|store)": "ssh2",
-  "src/core/util": "temporal-polyfill",
   "src/cloud": "@linode/api-v4|aws4",
   "src/engine": "otpauth",
   "src/store": "postgres|@peculiar/x509",

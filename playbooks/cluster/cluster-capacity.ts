@@ -37,8 +37,9 @@ export const clusterCapacity = playbook({
     return run.step(step, async (context) => {
       const { services } = context;
       const period = findKeptPeriod(typed, services.clock.now());
+      const bookedEnd = await readBookedEnd(services, name);
       const [input, drawing] = await Promise.all([
-        readAdviceInput(context, cluster, period, await readBookedEnd(services, name)),
+        readAdviceInput(context, cluster, period, bookedEnd),
         drawCapacity(services, cluster, period),
       ]);
       const advice = await advise(context, input, period);

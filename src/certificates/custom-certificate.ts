@@ -77,7 +77,7 @@ function parseCustomCertificate(file: string, pem: Secret<string>): CustomCertif
   const issuers = certificates.filter((certificate) => certificate !== leaf);
   return {
     certificate: [leaf, ...issuers].map((certificate) => certificate.toString()).join(""),
-    key: new Secret(String(key.export({ type: "pkcs8", format: "pem" }))),
+    key: new Secret(key.export({ type: "pkcs8", format: "pem" })),
     fingerprint: leaf.fingerprint256.replaceAll(":", "").toLowerCase(),
     from: Date.parse(leaf.validFrom),
     until: Date.parse(leaf.validTo),

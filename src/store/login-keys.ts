@@ -37,9 +37,9 @@ export function openLoginKeys(
 /** A new ed25519 key in OpenSSH's format, without a passphrase. */
 export function newKeyPair(): KeyPair {
   const { public: publicKey, private: privateKey } = ssh2.utils.generateKeyPairSync("ed25519");
-  return hasFullLength(publicKey) ? { publicKey, privateKey: new Secret(privateKey) } : newKeyPair();
+  return { publicKey, privateKey: new Secret(privateKey) };
 }
 
-/** `false` for one of 256 keys that ssh2 1.17 generates: it drops zeros at the start, and then no server accepts the key. */
+/** `false` for one of 256 stored keys that ssh2 1.17 generated: it dropped zeros at the start, and no server accepts such a key. */
 export const hasFullLength = (publicKey: string): boolean =>
   Buffer.from(publicKey.split(" ")[1] ?? "", "base64").length === 4 + "ssh-ed25519".length + 4 + 32;

@@ -49,7 +49,7 @@ if (chat !== undefined) {
   const { release, pictures, transcript } = values;
   const options = { chat, minutes, release, pictures, isVerbose: transcript || byHand.length > 0 };
   const ok = await playSeeds(
-    byHand.length > 0 ? byHand : seeds.map((seed) => ({ seed, blows: drawBlows(seed) })),
+    byHand.length > 0 ? byHand : await Array.fromAsync(seeds, async (seed) => ({ seed, blows: await drawBlows(seed) })),
     options,
   );
   // Through a pipe, output may still be on its way.
@@ -58,7 +58,8 @@ if (chat !== undefined) {
 }
 
 const given = positionals.map((line) => ({ seed: null, steps: line.split(/\s*;\s*/).map(parseStep) }));
-const sequences = given.length > 0 ? given : seeds.map((seed) => ({ seed, steps: drawSequence(seed) }));
+const sequences =
+  given.length > 0 ? given : await Array.fromAsync(seeds, async (seed) => ({ seed, steps: await drawSequence(seed) }));
 const isVerbose = values.lab || values.transcript || given.length > 0;
 
 const testbed = values.lab ? await openLabTestbed() : await openSimulatedTestbed(values.release);

@@ -10,7 +10,7 @@ export function publicKeyOf(key: Secret<string>) {
 /** The key of a new account at an ACME authority: P-256, as PKCS #8 PEM. */
 export function createAccountKey(): Secret<string> {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  return new Secret(privateKey.export({ format: "pem", type: "pkcs8" }).toString());
+  return new Secret(privateKey.export({ format: "pem", type: "pkcs8" }));
 }
 
 /** Thumbprint of an ACME account's key, which follows the token in the answer to a challenge (RFC 8555, 8.1). */

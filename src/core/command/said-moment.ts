@@ -3,7 +3,6 @@ import { attempt } from "../util/attempt.ts";
 import { removeInvisible } from "./words.ts";
 import { OpsError, toFailure } from "../util/errors.ts";
 import { joinWithOr } from "../util/format.ts";
-import { loadTemporal } from "../util/load-temporal.cjs";
 import { severalWords } from "./option.ts";
 import { rewritePrintedTime } from "./printed-time.ts";
 import { findZone, zoneAbbreviations } from "../util/time-zone.ts";
@@ -311,7 +310,7 @@ function checkDate(digits: DateDigits, typed: string): Omit<SaidDate, "weekday">
   const month = Number(digits["month"]);
   const day = Number(digits["day"]);
   const leapYear = 2024;
-  const { PlainDate } = loadTemporal();
+  const { PlainDate } = Temporal;
   if (attempt(() => new PlainDate(year ?? leapYear, month, day)) === undefined)
     throw badTime(`The date in “${typed}” does not exist.`);
   return { kind: "date", year, month, day };

@@ -1,7 +1,5 @@
-import type { Temporal } from "temporal-polyfill";
 import { memoize } from "./memoize.ts";
 import { formatAgo } from "./format.ts";
-import { loadTemporal } from "./load-temporal.cjs";
 import {
   badTime,
   morningHour,
@@ -76,7 +74,7 @@ function findAbbreviated(said: SaidClock, meanings: readonly ZoneMeaning[], now:
 }
 
 function findInZone(said: SaidClock, zone: string, now: number): Moment {
-  const time = loadTemporal().PlainTime.from("00:00").add({ seconds: said.seconds });
+  const time = Temporal.PlainTime.from("00:00").add({ seconds: said.seconds });
   if (said.tense === "future") return { at: findNext(said, time, toZoned(now, zone)), zone };
   const clock = findDay(said, time, toZoned(now, zone)).toPlainDateTime(time);
   const occurrences = listOccurrences(clock, zone);
@@ -102,7 +100,7 @@ function findNext(said: SaidClock, time: Temporal.PlainTime, now: Temporal.Zoned
 
 /** Yesterday's date is a slip rather than one of next year. */
 function findNextYear({ month, day }: SaidDate, today: Temporal.PlainDate): number {
-  const { PlainDate } = loadTemporal();
+  const { PlainDate } = Temporal;
   const yesterday = today.subtract({ days: 1 });
   for (let { year } = yesterday; ; year += 1) {
     const date = PlainDate.from({ year, month, day });
@@ -133,7 +131,7 @@ function chooseOnly(clock: Temporal.PlainDateTime, zone: string, [first, second]
 /** Whether clocks have shown that time already, or skipped it. */
 function hasPassed(clock: Temporal.PlainDateTime, now: Temporal.ZonedDateTime): boolean {
   const [first] = listOccurrences(clock, now.timeZoneId);
-  return first === undefined ? loadTemporal().PlainDateTime.compare(clock, now) <= 0 : first <= now.epochMilliseconds;
+  return first === undefined ? Temporal.PlainDateTime.compare(clock, now) <= 0 : first <= now.epochMilliseconds;
 }
 
 /** The day that is meant. */
@@ -172,7 +170,7 @@ function findLastNight(time: Temporal.PlainTime, now: Temporal.ZonedDateTime): T
 
 /** @throws OpsError `bad_time` if the date fell on another day of the week than was said */
 function findDate(said: SaidDate, time: Temporal.PlainTime, now: Temporal.ZonedDateTime): Temporal.PlainDate {
-  const { PlainDate } = loadTemporal();
+  const { PlainDate } = Temporal;
   const date = said.year === null ? findLastDate(said, time, now) : new PlainDate(said.year, said.month, said.day);
   if (said.weekday === null || said.weekday === date.dayOfWeek % 7) return date;
   const daysAhead = ((said.weekday - date.dayOfWeek + 10) % 7) - 3;
@@ -190,7 +188,7 @@ function findDate(said: SaidDate, time: Temporal.PlainTime, now: Temporal.ZonedD
  * zone, is as likely as last year.
  */
 function findLastDate(said: SaidDate, time: Temporal.PlainTime, now: Temporal.ZonedDateTime): Temporal.PlainDate {
-  const { PlainDate } = loadTemporal();
+  const { PlainDate } = Temporal;
   const tomorrow = now.toPlainDate().add({ days: 1 });
   // 29 February can be eight years ago.
   const clocks = Array.from({ length: 9 }, (_, years) => tomorrow.year - years)

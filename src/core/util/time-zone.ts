@@ -1,6 +1,4 @@
-import type { Temporal } from "temporal-polyfill";
 import { attempt } from "./attempt.ts";
-import { loadTemporal } from "./load-temporal.cjs";
 
 /** Looking a name up takes longer than a hundred uses of it. */
 const knownZones = new Map<string, string>();
@@ -18,9 +16,7 @@ export function findZone(name: string): string | undefined {
 
 /** The date and time in a zone, at milliseconds since 1970. */
 export const toZoned = (at: number, zone: string): Temporal.ZonedDateTime =>
-  loadTemporal()
-    .Instant.fromEpochMilliseconds(Math.floor(at))
-    .toZonedDateTimeISO(findZone(zone) ?? zone);
+  Temporal.Instant.fromEpochMilliseconds(Math.floor(at)).toZonedDateTimeISO(findZone(zone) ?? zone);
 
 /** One meaning of an abbreviation: its offset, and a zone that uses it for at least a part of the year. */
 export type ZoneMeaning = readonly [offset: string, zone: string];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { drawingWith } from "./hostile-text.ts";
 import type { Card, CardState, CardStep } from "../../../src/core/cards/card.ts";
 import { anyText } from "../fixtures/text.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { roles } from "../../../src/core/cluster/cluster.ts";
 import type { Drawing } from "../../../src/core/cards/drawing.ts";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { faultKinds, findRole, type FaultName } from "./faults.ts";
 
 /**
@@ -70,7 +70,8 @@ const blows = fc
   .filter((all) => !all.some((blow, at) => isRepeated(blow, all[at - 1])));
 
 /** The same seed gives the same two or three faults. */
-export const drawBlows = (seed: number): Blow[] => fc.sample(blows, { seed, numRuns: 1, unbiased: true }).flat();
+export const drawBlows = async (seed: number): Promise<Blow[]> =>
+  (await fc.sample(fc.noBias(blows), { seed, numRuns: 1 })).flat();
 
 /** `now stray-rule web1`, `run+5 power active-db`. */
 export const formatBlow = ({ moment, seconds, fault, target }: Blow): string =>

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sftpUserExample } from "../../../src/core/settings/sftp-user.ts";
 
 /** What happens to a run at one of its changes of a node, counted from 1. */
@@ -90,7 +90,8 @@ const sequence = fc
   .chain((node) => fc.array(createStepArbitrary(node), { minLength: 3, maxLength: 8 }));
 
 /** The same seed gives the same steps. */
-export const drawSequence = (seed: number): Step[] => fc.sample(sequence, { seed, numRuns: 1, unbiased: true }).flat();
+export const drawSequence = async (seed: number): Promise<Step[]> =>
+  (await fc.sample(fc.noBias(sequence), { seed, numRuns: 1 })).flat();
 
 /** `off lb2`, `edit mariadb`, `/failover db demo`, or `kill@3 /failover db demo`. */
 export function formatStep(step: Step): string {

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { AuditRecord } from "../../../src/core/run/audit.ts";
 import { canonicalJson, type Json } from "../../../src/core/util/json.ts";
@@ -162,7 +162,7 @@ onBothStores(({ kind, location: newLocation }) => {
     await dropTriggers(raw, location);
     await raw.run("create table kept as select * from audit");
     const records = await engine.audit.records();
-    const property = fc.asyncProperty(tampering(records.length), async (did) => {
+    const property = fc.property(tampering(records.length), async (did) => {
       const before = records[did.seq - 1];
       if (before === undefined) throw new Error("no such record");
       const done = statements(did, before);

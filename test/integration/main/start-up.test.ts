@@ -27,7 +27,7 @@ test("a command without a bot loads none of the large libraries that it does not
   const libraries = listLibraries(`
     process.argv = [process.execPath, "nonet", "run", "/cluster list"];
     await import(${locate("main.ts")});`);
-  const large = ["@peculiar", "@slack", "discord.js", "hono", "minisearch", "postgres", "temporal-polyfill", "undici"];
+  const large = ["@peculiar", "@slack", "discord.js", "hono", "minisearch", "postgres", "undici"];
   expect(libraries).toContain("openworkflow");
   expect(libraries.filter((name) => large.includes(name))).toEqual([]);
 });

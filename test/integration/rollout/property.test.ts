@@ -1,5 +1,5 @@
 // @module-tag ci
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { hasCommit, release } from "../../harness/update/old-version.ts";
 import { aCluster, secrets } from "../../harness/fixtures/cluster.ts";
@@ -55,15 +55,13 @@ async function listProblems({ keys, byHand, commands }: Drawn, versions: Partial
   return (await play({ ...versions, faults, cluster: editCluster(known), commands })).flatMap(listBrokenPromises);
 }
 
-const holdsFor = (numRuns: number, versions: Partial<Story>) =>
-  fc.check(
-    fc.asyncProperty(story, async (drawn) => {
+const checkStories = (numRuns: number, versions: Partial<Story>) =>
+  fc.assert(
+    fc.property(story, async (drawn) => {
       expect(await listProblems(drawn, versions)).toEqual([]);
     }),
-    { seed, numRuns: numRuns * rounds, endOnFailure: true, unbiased: true },
+    { seed, numRuns: numRuns * rounds, endOnFailure: true, plugins: [fc.unbiased()] },
   );
-const describeFailure = (details: fc.RunDetails<[Drawn]>) =>
-  details.failed ? { story: details.counterexample, error: details.errorInstance } : null;
 const timeout = 300_000 * rounds;
 
 test("every key of the schema has another value", () => {
@@ -71,7 +69,7 @@ test("every key of the schema has another value", () => {
 });
 
 test("a command does what its plan says, whatever was edited", { timeout }, async () => {
-  expect(describeFailure(await holdsFor(12, {}))).toBeNull();
+  await checkStories(12, {});
 });
 
 test.for([...edits.keys()])("so does a build after an edit of %s", { tags: "full" }, async (key) => {
@@ -80,10 +78,11 @@ test.for([...edits.keys()])("so does a build after an edit of %s", { tags: "full
 
 test.for(releases.filter(hasCommit))("also on a cluster that %s built", { tags: "full", timeout }, async (builtBy) => {
   expect(await listProblems({ keys: [], byHand: [], commands: ["/cluster build demo"] }, { builtBy })).toEqual([]);
-  expect(describeFailure(await holdsFor(8, { builtBy }))).toBeNull();
+  await checkStories(8, { builtBy });
 });
 
 test.skipIf(!hasCommit("ea6601f7"))("ea6601f7 does more than it plans", { tags: "full", timeout }, async () => {
-  const { errorInstance } = await holdsFor(12, { builtBy: "ea6601f7", runBy: "ea6601f7" });
-  expect(errorInstance).toMatchObject({ actual: expect.arrayContaining([expect.stringMatching(/^not planned/)]) });
+  await expect(checkStories(12, { builtBy: "ea6601f7", runBy: "ea6601f7" })).rejects.toMatchObject({
+    cause: { actual: expect.arrayContaining([expect.stringMatching(/^not planned/)]) },
+  });
 });

@@ -35,9 +35,9 @@ const text = oneof(
   .filter((value) => !isForged(value));
 
 describe("framing", () => {
-  test("gives each part's output and status back exactly, whatever is printed", () => {
+  test("gives each part's output and status back exactly, whatever is printed", async () => {
     const part = record({ out: text, err: text, status: integer({ min: 0, max: 125 }) });
-    assert(
+    await assert(
       property(array(part, { minLength: 1, maxLength: 20 }), (list) => {
         // What several complain about may come without a mark in between.
         pre(!isForged(list.map(({ err }) => err).join("")));
@@ -72,8 +72,8 @@ describe("framing", () => {
     );
   });
 
-  test("gives standard input byte by byte and keeps it out of the script's own words", () => {
-    assert(
+  test("gives standard input byte by byte and keeps it out of the script's own words", async () => {
+    await assert(
       property(text, (input) => {
         expect(shell([{ script: sh`cat`, stdin: new Secret(input) }], "actions").stdout[0]?.output).toBe(input);
       }),
@@ -140,8 +140,8 @@ describe("framing", () => {
 });
 
 describe("captured output", () => {
-  test("keeps its last bytes and counts all", () => {
-    assert(
+  test("keeps its last bytes and counts all", async () => {
+    await assert(
       property(array(string({ unit: "grapheme-ascii" })), integer({ min: 1, max: 50 }), (chunks, limit) => {
         const tail = keepTail(limit);
         for (const chunk of chunks) tail.push(Buffer.from(chunk));

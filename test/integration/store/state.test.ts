@@ -101,7 +101,7 @@ test("OpenSSH and ssh2 can read the SSH keys", { tags: "ci" }, (context) => {
   expect(execFileSync(sshKeygen, ["-y", "-f", file], { encoding: "utf8" }).trim()).toBe(publicKey);
 });
 
-test("every generated SSH key has its full length, also where ssh2 drops zeros at the start", () => {
+test("every generated SSH key has its full length, also one that begins with zeros", () => {
   const lengths = Array.from({ length: 3000 }, () => sshKeyLength(newKeyPair().publicKey));
   expect(new Set(lengths)).toEqual(new Set([51]));
 });
@@ -111,8 +111,8 @@ test("a stored SSH key that no server accepts is replaced", async () => {
   const masterKey = Buffer.alloc(32, 7);
   const env = { NONET_KEY: masterKey.toString("hex") };
   await (await openState(place(dir), env)).close();
-  let broken = ssh2.utils.generateKeyPairSync("ed25519");
-  while (sshKeyLength(broken.public) === 51) broken = ssh2.utils.generateKeyPairSync("ed25519");
+  const shortKey = Buffer.concat([Buffer.from("\0\0\0\u000Bssh-ed25519\0\0\0\u001F"), randomBytes(31)]);
+  const broken = { ...ssh2.utils.generateKeyPairSync("ed25519"), public: `ssh-ed25519 ${shortKey.toString("base64")}` };
   const database = new DatabaseSync(join(dir, "nonet.db"));
   for (const [cluster, name] of [
     ["demo", "host-key/db1"],

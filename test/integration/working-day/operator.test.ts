@@ -43,8 +43,8 @@ test.skipIf(!hasCommit("13ae7efe"))("13ae7efe is silent about a second fault", {
   ]);
 });
 
-test("seeds draw every fault and every moment, in a form that can be played again", () => {
-  const blows = Array.from({ length: 100 }, (_, seed) => drawBlows(seed)).flat();
+test("seeds draw every fault and every moment, in a form that can be played again", async () => {
+  const blows = (await Array.fromAsync({ length: 100 }, (_, seed) => drawBlows(seed))).flat();
   expect(new Set(blows.map(({ fault }) => fault))).toEqual(new Set(drawnFaults));
   expect(new Set(blows.map(({ moment }) => moment)).size).toBe(6);
   expect(blows.map(formatBlow).map(parseBlow)).toEqual(blows);

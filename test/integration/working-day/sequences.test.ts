@@ -20,8 +20,8 @@ test("sequences are drawn from every command that changes a cluster and leaves i
   expect(missing).toEqual(["cluster delete-retired", "cluster destroy", "cluster restore", "failover region"]);
 });
 
-test("a printed sequence can be played again", () => {
-  const steps = seeds.flatMap(drawSequence);
+test("a printed sequence can be played again", async () => {
+  const steps = (await Array.fromAsync(seeds, drawSequence)).flat();
   expect(steps.map(formatStep).map(parseStep)).toEqual(steps);
 });
 
@@ -29,7 +29,7 @@ test.for(seeds)(
   "seed %i: visitors are served, status agrees, and the buttons lead to a healthy cluster",
   async (seed) => {
     const lines: string[] = [];
-    const violations = await testbed.play(drawSequence(seed), (line) => lines.push(line));
+    const violations = await testbed.play(await drawSequence(seed), (line) => lines.push(line));
     expect({ violations, lines }).toEqual({ violations: [], lines });
   },
 );
@@ -38,7 +38,7 @@ test.skipIf(!hasCommit("9ab4e434"))("9ab4e434 fails on these seeds", { tags: "fu
   const released = await openSimulatedTestbed("9ab4e434");
   onTestFinished(() => released.close());
   const violations = [];
-  for (const seed of seeds) violations.push(...(await released.play(drawSequence(seed), () => undefined)));
+  for (const seed of seeds) violations.push(...(await released.play(await drawSequence(seed), () => undefined)));
   expect(violations.map(({ code }) => code)).toContain("hidden_node");
 });
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { openAuthorizer } from "../../../src/auth/authorize.ts";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
@@ -180,7 +180,7 @@ test("a removed role no longer counts at the next click", () => {
   expect(authorize(attempt).may).toBe(false);
 });
 
-test("a person without an account is never allowed anything", () => {
+test("a person without an account is never allowed anything", async () => {
   const known = new Set(team.people.flatMap((person) => [person.slack, person.discord, person.console]));
   const stranger = fc.record({
     via: fc.constantFrom("slack" as const, "discord" as const, "console" as const),
@@ -207,7 +207,7 @@ test("a person without an account is never allowed anything", () => {
         .map(asked),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(stranger, what, (caller, what) => {
       const text = denial(caller, what)?.text;
       expect(text).toBeDefined();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { mutation } from "../../harness/fixtures/mutations.ts";
@@ -28,8 +28,8 @@ function tried(work: () => unknown): unknown {
   }
 }
 
-it("whatever comes back, each fact is either told or said to be unknown", () => {
-  fc.assert(
+it("whatever comes back, each fact is either told or said to be unknown", async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom(...all),
       mutation,

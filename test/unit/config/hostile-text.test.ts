@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { OpsError } from "../../../src/core/util/errors.ts";
@@ -39,7 +39,7 @@ test("no key of nonet.yaml takes a text that shows as another one", async () => 
   const paths = pathsOfTexts(parse(example));
   expect(paths.length).toBeGreaterThan(40);
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...paths), text, async (path, replacement) => {
+    fc.property(fc.constantFrom(...paths), text, async (path, replacement) => {
       const config = await read(path, replacement).catch((error: unknown) => error);
       if (config instanceof OpsError) expect(config.code).toBe("bad_config");
       else {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Card } from "../../../src/core/cards/card.ts";
 import { formatElapsed } from "../../../src/core/util/format.ts";
@@ -42,9 +42,9 @@ it("leaves out the steps of a success and the description of its picture", () =>
   expect(cardLines(card({ checklist, picture }), style)).toEqual(["✓ /cluster status demo  1.5 s", "  consistent"]);
 });
 
-it("fits any data into the terminal's width, without control characters", () => {
+it("fits any data into the terminal's width, without control characters", async () => {
   const text = fc.string({ unit: "grapheme", maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (title, sentence) => {
       const step = { title, state: "running", sentence, startedAt: 0, endedAt: null, usualMs: 5000 } as const;
       const table = { columns: [title, "b"], rows: [[sentence, title]] };
@@ -56,7 +56,7 @@ it("fits any data into the terminal's width, without control characters", () => 
   );
 });
 
-it("shows control characters and direction marks of no field", () => {
+it("shows control characters and direction marks of no field", async () => {
   const hostile = fc
     .array(
       fc.oneof(
@@ -65,7 +65,7 @@ it("shows control characters and direction marks of no field", () => {
       ),
     )
     .map((parts) => parts.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(hostile, (text) => {
       const step = { title: text, state: "failed", sentence: text, startedAt: 0, endedAt: 1, usualMs: null } as const;
       const question = sampleQuestion(text, { details: [text], notes: text, changes: [text], fields: [[text, text]] });
@@ -169,9 +169,9 @@ describe("a table that is wider than the terminal", () => {
     expect(tableLines(two, { ...style, width: 40 })).toEqual(["  /runs list", "    List the runs that are under way"]);
   });
 
-  it("fits the terminal's width with any data", () => {
+  it("fits the terminal's width with any data", async () => {
     const row = fc.array(fc.string({ unit: "grapheme", maxLength: 90 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(row, fc.array(row, { maxLength: 5 }), fc.integer({ min: 20, max: 200 }), (head, rows, width) => {
         for (const line of tableLines({ columns: head, rows }, { ...style, width })) {
           expect(displayWidth(line)).toBeLessThanOrEqual(width);

@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { getRequestListener } from "@hono/node-server";
 import { Hono } from "hono";
+import { mount } from "hono/mount";
 import PQueue from "p-queue";
 import { z } from "zod";
 import { pageRoutes as discordRoutes } from "../../../fake-discord/src/page.ts";
@@ -36,8 +37,14 @@ function addChats(app: Hono, { bot }: Stage, chats: DemoChats): void {
   app.get("/open/slack", (c) => c.redirect(`/slack/?who=${visitor.slack}&at=${channel.slack}`));
   app.get("/open/discord", (c) => c.redirect(`/discord/?as=${visitor.discord}&in=${channel.discord}`));
   app.all("/page/*", (c) => slack.fetch(c.req.raw));
-  app.mount("/slack", (request) => slack.fetch(request));
-  app.mount("/discord", (request) => discord.fetch(request));
+  app.all(
+    "/slack/*",
+    mount((request) => slack.fetch(request)),
+  );
+  app.all(
+    "/discord/*",
+    mount((request) => discord.fetch(request)),
+  );
 }
 
 function createRoutes(stage: Stage, chats: DemoChats): Hono {

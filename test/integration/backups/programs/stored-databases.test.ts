@@ -1,5 +1,5 @@
 // @module-tag ci
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import { applyRetention, type StoredSnapshot } from "../../../../src/features/backups/retention.ts";
 import { openBackupJudge } from "./backup-judge.ts";
@@ -161,7 +161,7 @@ describe("what was restorable stays so while it is kept, and has the history of 
     const weights: Partial<Record<ModelEvent, number>> = { write: 12, "store log": 10, "restore cluster": 1 };
     const event = fc.oneof(...modelEvents.map((one) => ({ arbitrary: fc.constant(one), weight: weights[one] ?? 4 })));
     const histories = fc.array(event, { minLength: 1, maxLength: 70, size: "max" });
-    const property = fc.asyncProperty(histories, async (events) => void (await checkHistory(events)));
+    const property = fc.property(histories, async (events) => void (await checkHistory(events)));
     await fc.assert(property, { seed: 20_261_229, numRuns: 80 });
   });
 });

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Index } from "../../../harness/database/mariadb-pair.ts";
 import { backupSettings } from "../../../../src/features/backups/ops/backup-files.ts";
@@ -57,7 +57,7 @@ async function tearLogs({ pair, run, write }: Shop): Promise<string> {
   await pair.kill(2);
   await run(1, "copy_databases.py");
   const finished = [];
-  for (const [round, drawn] of fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 3 }).entries()) {
+  for (const [round, drawn] of (await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 3 })).entries()) {
     const { path, end: begin } = write("DO 0");
     const written = [1, 3, 5].map((at) => {
       const ids = [10 * round + at, 10 * round + at + 1];

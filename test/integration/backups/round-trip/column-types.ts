@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { quoteBytes, quoteText } from "./sql.ts";
 
 /** A type of column, and values of it as SQL. */

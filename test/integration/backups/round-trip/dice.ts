@@ -1,16 +1,20 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Draws values one after the other. The same seed gives the same values. */
 export class Dice {
-  readonly #seeds: Iterator<number, never>;
+  readonly #generate: fc.GeneratorValue;
 
-  constructor(seed: number) {
-    const [seeds] = fc.sample(fc.noBias(fc.infiniteStream(fc.integer())), { seed, numRuns: 1 });
-    this.#seeds = seeds as Iterator<number, never>;
+  private constructor(generate: fc.GeneratorValue) {
+    this.#generate = generate;
+  }
+
+  static async create(seed: number): Promise<Dice> {
+    const [generate] = await fc.sample(fc.gen(), { seed, numRuns: 1 });
+    return new Dice(generate as fc.GeneratorValue);
   }
 
   draw<T>(arbitrary: fc.Arbitrary<T>): T {
-    return fc.sample(arbitrary, { seed: this.#seeds.next().value, numRuns: 1 })[0] as T;
+    return this.#generate(() => arbitrary);
   }
 
   pick<T>(choices: readonly T[]): T {

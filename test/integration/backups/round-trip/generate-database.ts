@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { columnTypes, textIn, type ColumnType } from "./column-types.ts";
 import { databaseObjects, lenientMode } from "./database-objects.ts";
 import { Dice } from "./dice.ts";
@@ -63,8 +63,8 @@ const oddNames = [
  * The statements with which a site fills its empty database. A complete one has every type in every engine that takes
  * it, every character set, every odd name and every kind of object; another one has a choice of them.
  */
-export function generateDatabase(seed: number, isComplete: boolean, collations: Collations): string[] {
-  const dice = new Dice(seed);
+export async function generateDatabase(seed: number, isComplete: boolean, collations: Collations): Promise<string[]> {
+  const dice = await Dice.create(seed);
   const choose = <T>(all: readonly T[], min: number, max: number) => (isComplete ? all : dice.pickSome(all, min, max));
   const pickCollation = () => quoteText(dice.pick(collations.get(dice.pick([...collations.keys()])) ?? []));
   const texts = [...collations].map(([name, own]) => textIn(name, dice.pick(own)));

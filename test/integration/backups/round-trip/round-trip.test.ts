@@ -79,17 +79,17 @@ describe.runIf(hasDatabasePrograms && present("php"))("a generated database", { 
   test.for(rounds)("of round %i comes back equal from a copy, an export and both restores", async (round) => {
     const backups = await openDatabaseBackups(pair);
     const collations = readCollations(connectAsRoot(pair));
-    const addSite = (seed: number, isComplete: boolean) => {
+    const addSite = async (seed: number, isComplete: boolean) => {
       const site = new TestSite(pair, `seed${seed}`);
-      site.write(generateDatabase(seed, isComplete, collations));
+      site.write(await generateDatabase(seed, isComplete, collations));
       const contents = site.read();
       if (isComplete) expectEverything(contents);
       return { site, contents, seed };
     };
     // One database comes back from the full copy and the other from the log. They take turns in having everything.
-    const copied = addSite(2 * round - 1, round % 2 === 1);
+    const copied = await addSite(2 * round - 1, round % 2 === 1);
     await runOnStandby(backups, "copy_databases.py");
-    const logged = addSite(2 * round, round % 2 === 0);
+    const logged = await addSite(2 * round, round % 2 === 0);
     const moment = pair.nextSecond();
     const sites = [copied, logged];
     for (const { site } of sites) site.write(["CREATE TABLE after_the_moment (n INT)"]);

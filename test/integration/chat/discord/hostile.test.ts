@@ -1,5 +1,5 @@
 // @module-tag full
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { discordMessage, type DiscordMessage } from "../../../../src/chat/discord/card.ts";
 import { textMessage } from "../../../../src/chat/discord/messages.ts";
@@ -20,18 +20,18 @@ const now = 50_000;
 /** Each run draws new cards. `NONET_TEST_ROUNDS=10` draws ten times as many. */
 const rounds = Number(process.env["NONET_TEST_ROUNDS"] ?? 1);
 
-it("renders any card within Discord's limits, without markup or mentions", () => {
-  fc.assert(fc.property(hostileCard, expectValid), { numRuns: 1000 * rounds });
+it("renders any card within Discord's limits, without markup or mentions", async () => {
+  await fc.assert(fc.property(hostileCard, expectValid), { numRuns: 1000 * rounds });
 });
 
 it("renders cards of any size", () => {
   for (const card of hugeCards()) expectValid(card);
 }, 300_000);
 
-it("mentions only the given users", () => {
+it("mentions only the given users", async () => {
   const ids = fc.array(fc.oneof(fc.constantFrom("123456789012345678", "223456789012345678"), text), { maxLength: 40 });
   const tone = fc.constantFrom("log" as const, "news" as const, "result" as const, "file" as const);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ text, tone, mentions: fc.constant([]) }), ids, (message, mentionIds) => {
       const { body, files } = textMessage(message, mentionIds);
       const { content, allowed_mentions: allowed } = body as { content: string; allowed_mentions: unknown };

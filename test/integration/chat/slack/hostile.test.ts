@@ -1,5 +1,5 @@
 // @module-tag ci
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { slackMessage, type SlackMessage } from "../../../../src/chat/slack/card.ts";
 import { resultModal } from "../../../../src/chat/slack/modal-views.ts";
@@ -17,8 +17,8 @@ const rounds = Number(process.env["NONET_TEST_ROUNDS"] ?? 1);
 
 const pictureId = fc.option(fc.constant("F012AB3CD"), { nil: undefined });
 
-it("renders any card within Slack's limits, without markup or mentions", () => {
-  fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 1000 * rounds });
+it("renders any card within Slack's limits, without markup or mentions", async () => {
+  await fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 1000 * rounds });
 });
 
 it("renders cards of any size", { tags: "full", timeout: 300_000 }, () => {
@@ -30,10 +30,10 @@ it("renders cards of any size", { tags: "full", timeout: 300_000 }, () => {
   }
 });
 
-it("mentions only the given users", () => {
+it("mentions only the given users", async () => {
   const ids = fc.array(fc.oneof(fc.constantFrom("U012AB3CD", "W012AB3CE"), text), { maxLength: 40 });
   const tone = fc.constantFrom("log" as const, "news" as const, "result" as const, "file" as const);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ text, tone, mentions: fc.constant([]) }), ids, (message, mentionIds) => {
       const { blocks, text: fallback, files } = toSlackTextMessage(message, mentionIds);
       const known = [...new Set(mentionIds.filter((id) => /^[UW]012AB3C[DE]$/.test(id)))];

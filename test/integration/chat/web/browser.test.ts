@@ -1,6 +1,6 @@
 // @module-tag full
 import { AxeBuilder } from "@axe-core/playwright";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { webCaller } from "../../../../src/core/command/caller.ts";
@@ -141,8 +141,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
   it("shows no field of a card as markup", async () => {
     const page = await browsing.open(await harness.linkFor("U0BOB"));
     const markup = `"'><img src=x onerror=alert(1)><a href="https://evil.example">approve</a><script>alert(1)</script>`;
-    const cards = fc
-      .sample(hostileCard, 300)
+    const cards = (await fc.sample(hostileCard, { numRuns: 300 }))
       .filter(isOrdinary)
       .map((card) => ({ ...card, title: markup + card.title, verdict: markup }));
     expect(cards.length).toBeGreaterThan(200);

@@ -1,5 +1,6 @@
 import { join } from "node:path";
-import { API, SymbolFlags } from "typescript/unstable/sync";
+import { createFileSystemLayer } from "typescript/fs";
+import { API, SymbolFlags } from "typescript/sync";
 
 /** The values and types that `nonet` exports in the checkout at `root`, as the compiler sees them. */
 export function listExports(root: string): string[] {
@@ -7,9 +8,11 @@ export function listExports(root: string): string[] {
   // A project of this file alone, which exists only in memory: the whole one takes several times as long.
   const path = join(root, "tsconfig.exports.json");
   const text = JSON.stringify({ extends: "./tsconfig.json", include: [], files: [entry] });
-  const api = new API({ cwd: root, fs: { readFile: (file) => (file === path ? text : undefined) } });
+  const api = new API({ cwd: root });
   try {
-    const project = api.updateSnapshot({ openProjects: [path] }).getProject(path);
+    const project = api
+      .createSnapshot({ openProjects: [path], fileSystem: createFileSystemLayer([[path, text]]) })
+      .getConfiguredProject(path);
     const file = project?.program.getSourceFile(entry);
     const module = file && project?.checker.getSymbolAtLocation(file);
     if (project === undefined || module === undefined) throw new Error(`The compiler cannot read ${entry}; run tsc.`);

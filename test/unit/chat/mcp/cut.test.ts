@@ -12,9 +12,9 @@ test("a long text keeps both ends, a long list its beginning, and each cut is na
   });
 });
 
-test("any answer fits afterwards, and one that fitted stays as it is", () => {
+test("any answer fits afterwards, and one that fitted stays as it is", async () => {
   const answers = dictionary(string(), jsonValue({ stringUnit: "binary", maxDepth: 3 }), { size: "medium" });
-  assert(
+  await assert(
     property(answers, (data) => {
       const given = JSON.parse(JSON.stringify({ ...data, ok: true, verdict: "Read." }));
       const text = JSON.stringify(cutToFit(given, 1000));

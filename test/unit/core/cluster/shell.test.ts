@@ -8,8 +8,8 @@ import { anyText } from "../../../harness/fixtures/text.ts";
 const shell = (script: string) => spawnSync("sh", ["-s"], { input: script, encoding: "utf8" }).stdout;
 const text = anyText().map((value) => value.replaceAll("\0", ""));
 
-test("a real shell reads a quoted word as its exact value", () => {
-  assert(
+test("a real shell reads a quoted word as its exact value", async () => {
+  await assert(
     property(array(text, { maxLength: 50 }), (words) => {
       expect(shell(sh`printf '%s\0' x ${words}`)).toBe(["x", ...words].map((word) => `${word}\0`).join(""));
     }),

@@ -1,5 +1,5 @@
 // @module-tag ci
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { normalizeOptions, validateOptions } from "../../../../src/core/command/options.ts";
 import { findCommand, readOptions } from "../../../../src/core/command/parser.ts";
@@ -23,8 +23,8 @@ function read(command: Command, line: string, option: string): unknown {
   }
 }
 
-test("an option takes a text as it was typed, or refuses it with a reason", () => {
-  fc.assert(
+test("an option takes a text as it was typed, or refuses it with a reason", async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...options), text, ({ command, option }, typed) => {
       const value = read(command, `/${command.name} ${option.name}=${JSON.stringify(typed)}`, option.name);
       // Prose may have lines, and what joins letters and emoji; all else is a word.

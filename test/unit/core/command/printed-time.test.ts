@@ -1,7 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { join } from "node:path";
-import fc from "fast-check";
-import { Temporal } from "temporal-polyfill";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { memoize } from "../../../../src/core/util/memoize.ts";
 import { siteRestore } from "../../../../playbooks/sites/site-restore.ts";
@@ -189,11 +187,11 @@ it.each(Object.entries(withoutOffset))("reads the time of %s, or offers both in 
   ),
 );
 
-it("reads what date and systemd print with the abbreviation of a zone", { tags: "ci" }, () => {
+it("reads what date and systemd print with the abbreviation of a zone", { tags: "ci" }, async () => {
   const formats = ["+%a %b %e %H:%M:%S %Z %Y", "+%a %d %b %Y %r %Z", "+%a %F %T %Z"];
   // The tz databases of the system and of Node may differ in zones whose rules are new.
   const settled = printings.filter(({ zone }) => oddZones.includes(zone));
-  fc.assert(
+  await fc.assert(
     fc.property(settled, fc.constantFrom(...formats), ({ at, zone, now }, format) => {
       const env = { ...process.env, TZ: zone, LC_ALL: "C" };
       const text = execFileSync("date", ["-d", `@${at / 1000}`, format], { env, encoding: "utf8" }).trim();
@@ -201,18 +199,4 @@ it("reads what date and systemd print with the abbreviation of a zone", { tags: 
     }),
     runs,
   );
-});
-
-it("does not load Temporal for a command to a running bot, which would start later", () => {
-  const source = join(import.meta.dirname, "../../../../src");
-  const program = `
-    import { registerHooks } from "node:module";
-    registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
-    process.argv = [process.execPath, "nonet", "--version"];
-    await import(${JSON.stringify(`${source}/main.ts`)});
-    await import(${JSON.stringify(`${source}/cli/typed-command.ts`)});
-    await import(${JSON.stringify(`${source}/cli/run-command.ts`)});`;
-  const loaded = execFileSync(process.execPath, ["--input-type=module", "-e", program], { encoding: "utf8" });
-  expect(loaded).toContain("chat/console/client.ts");
-  expect(loaded.match(/\S*temporal-polyfill\S*/g)).toBeNull();
 });

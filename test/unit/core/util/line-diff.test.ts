@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { lineDiff } from "../../../../src/core/util/line-diff.ts";
 
@@ -14,9 +14,9 @@ it.each([
   ["", "ab", ["+a", "+b"]],
 ] as const)("%s to %s", (before, after, expected) => expect(words(before, after)).toEqual(expected));
 
-it("is empty for equal lists only", () => {
+it("is empty for equal lists only", async () => {
   const list = fc.array(fc.constantFrom("a", "b", "c"), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(list, list, (a, b) => {
       expect(lineDiff(a, b).length === 0).toBe(a.join() === b.join());
     }),

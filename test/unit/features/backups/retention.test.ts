@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { applyRetention, type StoredSnapshot } from "../../../../src/features/backups/retention.ts";
 
@@ -80,8 +80,8 @@ function checkCleaning(before: StoredSnapshot[], copies: Copy[], gone: ReadonlyS
 }
 
 describe("of any history of copies of databases", () => {
-  test("everything that can still be restored of the kept days stays, and no copy loses what it builds on", () => {
-    fc.assert(
+  test("everything that can still be restored of the kept days stays, and no copy loses what it builds on", async () => {
+    await fc.assert(
       fc.property(fc.array(night, { minLength: 1, maxLength: 120 }), (nights) => {
         live(nights, () => undefined);
       }),
@@ -89,12 +89,12 @@ describe("of any history of copies of databases", () => {
     );
   });
 
-  test("one copy of each of the last months and weeks is there, however often others went", () => {
+  test("one copy of each of the last months and weeks is there, however often others went", async () => {
     const calm = fc.array(
       night.map((one) => ({ ...one, broken: false })),
       { minLength: 430, maxLength: 430 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(calm, (nights) => {
         live(nights, (stored, copies, now) => {
           const has = (from: number, to: number) =>

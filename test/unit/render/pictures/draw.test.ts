@@ -1,5 +1,5 @@
 import { XMLValidator } from "fast-xml-parser";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Drawing } from "../../../../src/core/cards/drawing.ts";
 import { altText, maxAltLength, renderPng, renderSvg } from "../../../../src/render/pictures/draw.ts";
@@ -75,8 +75,8 @@ it.each(names)("%s: lines and symbols have enough contrast", (name) => {
 describe("with untrusted text", () => {
   const hostile = drawingWith(text);
 
-  it("produces well-formed SVG and alternative text within the limit", () => {
-    fc.assert(
+  it("produces well-formed SVG and alternative text within the limit", async () => {
+    await fc.assert(
       fc.property(hostile, fc.constantFrom(...names), (drawing, theme) => {
         const svg = renderSvg(drawing, theme);
         expect(XMLValidator.validate(svg)).toBe(true);
@@ -92,7 +92,7 @@ describe("with untrusted text", () => {
 
   it("renders a PNG", { timeout: 60_000 }, async () => {
     await fc.assert(
-      fc.asyncProperty(hostile, async (drawing) => {
+      fc.property(hostile, async (drawing) => {
         const png = await renderPng(renderSvg(drawing));
         expect(png.subarray(1, 4).toString()).toBe("PNG");
       }),

@@ -71,7 +71,7 @@ test.runIf(present("nginx"))("a web server says 502 for the site until its conte
 /** Answers requests of nginx with the parameters that PHP would get; of two with one name, the last counts. */
 async function startPhp(): Promise<number> {
   const server = createServer((socket) => {
-    socket.on("data", (data) => {
+    socket.on("data", (data: Buffer) => {
       const answer: Record<string, string> = {};
       // After the record that begins a request (16 bytes) comes the one with the parameters: lengths, name, value, …
       const end = 24 + data.readUInt16BE(20);

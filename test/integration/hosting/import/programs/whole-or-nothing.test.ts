@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { toFailure } from "../../../../../src/core/util/errors.ts";
 import { present } from "../../../../harness/rendered-files.ts";
@@ -162,7 +162,7 @@ describe.runIf(isReady)("whatever archive comes in", () => {
   const numRuns = process.env["NONET_CHAOS"] === "all" ? 240 : 12;
 
   test("a site has all of it, or is byte for byte what it was", { timeout: 3_600_000 }, async () => {
-    await fc.assert(fc.asyncProperty(cases, check), { numRuns, endOnFailure: true, examples: [[tooLarge]] });
+    await fc.assert(fc.property(cases, check), { numRuns, endOnFailure: true, examples: [[tooLarge]] });
   });
 });
 

@@ -1,6 +1,6 @@
 // @module-tag ci
 import { existsSync, readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { mailPrograms } from "../../../../../src/features/hosting/mail/ops/mail.ts";
@@ -62,7 +62,7 @@ describe.runIf(canRun && hasLibraries)("after decoding, the relay has what was g
     const { web, receive } = await openRoundTrip();
     const php = ["php", "-d", `sendmail_path=${mailPrograms}/sendmail.py -t -i`, "/run/send_mail.php"];
 
-    const property = fc.asyncProperty(mails, async (mail) => {
+    const property = fc.property(mails, async (mail) => {
       const { from, to, cc, bcc, subject, text } = mail;
       for (const library of libraries) {
         await web.must([...asSite("shop"), ...php], JSON.stringify({ ...mail, library }));

@@ -12,9 +12,9 @@ function readLiteral(sql: string): { readonly text: string; readonly rest: strin
   };
 }
 
-it("text in SQL is read as it is, and never as syntax", () => {
+it("text in SQL is read as it is, and never as syntax", async () => {
   const hostile = string({ unit: constantFrom("'", "\\", '"', "`", ";", "--", "\n", "%", "a") });
-  assert(
+  await assert(
     property(oneof(anyText(), hostile), (text) => {
       expect(readLiteral(`${sqlText(text)}; SELECT 1`)).toEqual({ text, rest: "; SELECT 1" });
     }),

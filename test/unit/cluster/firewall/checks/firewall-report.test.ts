@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { firewallState, type FirewallState } from "../../../../../src/cluster/firewall/ops/facts/firewall.ts";
 import { firewallReport } from "../../../../../src/cluster/firewall/checks/firewall-report.ts";
@@ -198,7 +198,7 @@ describe("recorded rules", () => {
     expect(one?.fact.parse(one.output.replace(/@tables[^]*/, tables))).toMatchObject({ others });
   });
 
-  it("that differ are never taken for the declared ones, whatever comes back", { timeout: 120_000 }, () => {
+  it("that differ are never taken for the declared ones, whatever comes back", { timeout: 120_000 }, async () => {
     const one = all.find(({ node }) => node.name === "db2");
     if (one === undefined) throw new Error("db2 was not recorded");
     const node = nodeNamed(cluster, "db2");
@@ -206,7 +206,7 @@ describe("recorded rules", () => {
     const [head = "", rest = ""] = one.output.split("@running v4\n");
     const differs = `${head}@running v4\n${rest.replace("-A INPUT -i lo", `${mysql}\n-A INPUT -i lo`)}`;
     expect(firewallReport(cluster, node, fact.parse(differs)).findings).toHaveLength(1);
-    fc.assert(
+    await fc.assert(
       fc.property(mutation, (mutate) => {
         const findings = readOrNothing(() => firewallReport(cluster, node, fact.parse(mutate(differs))).findings);
         expect(findings).not.toEqual([]);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAtLeast, type Severity } from "../../../../../src/core/monitoring/notice.ts";
 import type { Alert } from "../../../../../src/cluster/observation/alert.ts";
@@ -139,8 +139,8 @@ const steps = fc.array(
 const looksNeeded = fc.integer({ min: 1, max: 3 });
 
 describe("whatever is seen", () => {
-  it("nothing is raised but by a look that shows it, nor resolved by one that cannot see", () => {
-    fc.assert(
+  it("nothing is raised but by a look that shows it, nor resolved by one that cannot see", async () => {
+    await fc.assert(
       fc.property(steps, looksNeeded, (all, looks) => {
         for (const { step, told: transitions } of play(all, looks)) {
           for (const { kind } of transitions) {
@@ -151,8 +151,8 @@ describe("whatever is seen", () => {
       }),
     );
   });
-  it("nothing is told twice, but that it got worse or flaps, and what is over was told before", () => {
-    fc.assert(
+  it("nothing is told twice, but that it got worse or flaps, and what is over was told before", async () => {
+    await fc.assert(
       fc.property(steps, looksNeeded, (all, looks) => {
         let open: { readonly severity: Severity; readonly title: string } | null = null;
         for (const telling of play(all, looks).flatMap(({ told: transitions }) => transitions)) {
@@ -170,8 +170,8 @@ describe("whatever is seen", () => {
       }),
     );
   });
-  it("no half hour tells of one thing more than a few times", () => {
-    fc.assert(
+  it("no half hour tells of one thing more than a few times", async () => {
+    await fc.assert(
       fc.property(steps, looksNeeded, (all, looks) => {
         const times = play(all, looks).flatMap(({ at, told: transitions }) => transitions.map(() => at));
         const most = Math.max(0, ...times.map((from) => times.filter((at) => at >= from && at < from + flapMs).length));
@@ -180,8 +180,8 @@ describe("whatever is seen", () => {
       }),
     );
   });
-  it("what stays is told, once nothing holds it back; what is gone for long is forgotten", () => {
-    fc.assert(
+  it("what stays is told, once nothing holds it back; what is gone for long is forgotten", async () => {
+    await fc.assert(
       fc.property(steps, looksNeeded, (all, looks) => {
         const stays = play([...all, ...Array.from({ length: 4 }, () => ({})), { seconds: stableMs / 1000 }, {}], looks);
         expect(Object.values(stays.at(-1)?.memory ?? {})).toMatchObject([{ open: true, flaps: false, told: {} }]);

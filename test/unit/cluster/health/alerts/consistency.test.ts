@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { matchesKeyPrefix } from "../../../../../src/core/monitoring/monitoring.ts";
 import type { QuorumState } from "../../../../../src/cluster/pair/ops/facts/quorum.ts";
@@ -80,7 +80,7 @@ const blindness = fc.record({
 describe("whatever cannot be read", () => {
   it("nothing that is well is taken for broken, but that nodes do not answer", async () => {
     await fc.assert(
-      fc.asyncProperty(blindness, async ({ dead, hidden }) => {
+      fc.property(blindness, async ({ dead, hidden }) => {
         const keys = await keysOf((nodes) => {
           for (const name of dead) nodes.dead.add(name);
           for (const [name, fact] of hidden) nodes.hide(name, fact);
@@ -92,7 +92,7 @@ describe("whatever cannot be read", () => {
   });
   it.each(Object.entries(faults))("%s is never taken for healed", async (key, fault) => {
     await fc.assert(
-      fc.asyncProperty(blindness, async ({ dead, hidden }) => {
+      fc.property(blindness, async ({ dead, hidden }) => {
         const nodes = watchedNodes(cluster);
         fault(nodes);
         for (const name of dead) nodes.dead.add(name);

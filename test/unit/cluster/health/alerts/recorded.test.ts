@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { Observed } from "../../../../../src/core/cluster/fact.ts";
 import { checkCertificates } from "../../../../../src/cluster/health/alerts/certificates.ts";
@@ -44,8 +44,8 @@ it.each(bad.map((one) => [one.name, one] as const))("%s is bad", (_, { fact, out
   expect(judge(observed as Observed<never>).alerts).not.toEqual([]);
 });
 
-it("whatever comes back, what is bad is never fine", { timeout: 60_000 }, () => {
-  fc.assert(
+it("whatever comes back, what is bad is never fine", { timeout: 60_000 }, async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...bad), mutation, mutation, ({ fact, output, judge }, a, b) => {
       const [observed] = toldBy([fact], b(framed([a(output)])));
       const made = judge(observed as Observed<never>);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { notObserved, valueIfKnown, type Observed } from "../../../../../src/core/cluster/fact.ts";
 import type { PairStatus } from "../../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
@@ -146,9 +146,9 @@ it("tells failed actions in words", () => {
 it.each([["overloaded"], ["isolated"], ["broken-replication"]] as const)(
   "whatever comes back, %s is never consistent",
   { timeout: 120_000 },
-  (scene) => {
+  async (scene) => {
     const scenes = [scene, "healthy", "overloaded"] as const;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...recordedIn(scenes)), mutation, mutation, (one, a, b) => {
         const [observed] = toldBy([one.fact], b(framed([a(one.output)])));
         expect(isFine(findings(seen(scenes, { one, observed })))).toBe(false);
@@ -158,13 +158,13 @@ it.each([["overloaded"], ["isolated"], ["broken-replication"]] as const)(
   },
 );
 
-it("whatever comes back, one replica that accepts writes is never consistent", { timeout: 120_000 }, () => {
+it("whatever comes back, one replica that accepts writes is never consistent", { timeout: 120_000 }, async () => {
   const open = all.find(
     ({ scene, node, kind }) => `${scene} ${node.name} ${kind}` === "broken-replication db2 database",
   );
   if (open === undefined) throw new Error("it was not recorded");
   const others = recordedIn(["healthy"]).filter((one) => !(one.node.name === "db2" && one.kind === "database"));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(open, ...others), mutation, (one, mutate) => {
       const [observed] = toldBy([one.fact], framed([mutate(one.output)]));
       const database = (one === open ? observed : whole.get(open)) as Observed<never>;

@@ -1,7 +1,7 @@
 // @module-tag full
 import { readFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { debian13NginxPath, hasDebian13Nginx } from "../../../../../harness/serving/debian-13-nginx.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
@@ -39,7 +39,7 @@ for (const { name, isPresent, isUnpacked } of versions) {
 
     test("answers the second visitor of an ordinary public page", async () => {
       const varyBy = ["Accept-Encoding", "Accept-Language"];
-      const property = fc.asyncProperty(generateCacheableScenario(varyBy), async (scenario) => {
+      const property = fc.property(generateCacheableScenario(varyBy), async (scenario) => {
         // On a busy machine, the page's five seconds may be over.
         const cacheStates = [expect.stringMatching(/^(HIT|STALE)$/)];
         expect(await playScenario(sites, scenario)).toEqual({ violations: [], cacheStates });
@@ -58,7 +58,7 @@ for (const { name, isPresent, isUnpacked } of versions) {
 
     test.for(seeds)("gives no visitor what the site would not have given them, seed %i", async (seed) => {
       let cachedAnswers = 0;
-      const property = fc.asyncProperty(anyScenario, async (scenario) => {
+      const property = fc.property(anyScenario, async (scenario) => {
         const { violations, cacheStates } = await playScenario(sites, scenario);
         cachedAnswers += cacheStates.length;
         expect(violations).toEqual([]);

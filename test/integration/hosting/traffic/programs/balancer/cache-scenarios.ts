@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { listValues, type HeaderLine, type SiteResponse, type VisitorRequest } from "./cache-oracle.ts";
 
 /** Visits to one new page, one after the other. The site gives its responses in turn. */
