@@ -73,8 +73,9 @@ function approvalFromRow(row: Row): StoredApproval {
   };
 }
 
+/** Looks each run up by its id: for `run_id in (…)` with these conditions, SQLite would read all runs there ever were. */
 const isApprovedWhere = (condition: string): string =>
-  `verdict = 'approved' and run_id in (select id from runs where outcome is null and line is not null and ${condition})`;
+  `verdict = 'approved' and exists (select 1 from runs where runs.id = run_id and outcome is null and line is not null and ${condition})`;
 const isUnreceived = "heard = 0 and run_id in (select id from runs where outcome is null)";
 
 export function openApprovals(store: Store, journal: Journal, clock: Clock): Approvals {
