@@ -1,7 +1,6 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { startStorage } from "../../../packages/lab/src/storage.ts";
-import { hourMs } from "../../../src/core/util/time-units.ts";
 import { usualSites } from "../lab/in-use/sites.ts";
 import { inMemory } from "../test-run/memory-folder.ts";
 import { checkOut, loadVersion } from "../update/old-version.ts";
@@ -46,8 +45,6 @@ export async function openSimulatedStage(chatName: ChatName, release?: string) {
   if (!result.ok) throw new Error(result.verdict);
   await builder.close();
 
-  // Virtual time has gone on while other threads made keys, and further on a busy machine.
-  setVirtualDate(start + hourMs);
   const calm = createWorld(built.machines);
   const watcher = await openSite(version, built, cluster, { isWatched: true, watch, wrap: calm.wrap });
   for (let round = 0; round < warmUpRounds; round += 1) await calm.waitForRound();

@@ -108,26 +108,37 @@ function replaceClocks(): void {
 /** Requests to the system, such as `FSReqPromise` and `ConnectWrap`, and work for the next turn of the event loop. */
 const isWork = (resource: string): boolean => /Req|Connect|Write|Shutdown|Immediate/.test(resource);
 
-/** Pictures that other threads are drawing, which Node lists nowhere. */
-const drawings = new Set<number>();
+/** Pictures, keys and signatures that other threads are making, which Node lists nowhere. */
+const otherThreads = new Set<unknown>();
 
 function followDrawings(): void {
   const hooks = {
-    init: (id: number, type: string) => void (type === "napi_rs_async_work" && drawings.add(id)),
-    after: (id: number) => void drawings.delete(id),
+    init: (id: number, type: string) => void (type === "napi_rs_async_work" && otherThreads.add(id)),
+    after: (id: number) => void otherThreads.delete(id),
     trackPromises: false,
   };
   createHook(hooks).enable();
 }
 
+function followKeys(): void {
+  for (const name of ["generateKey", "importKey", "exportKey", "sign", "verify", "digest"] as const) {
+    const begin = crypto.subtle[name].bind(crypto.subtle) as (...values: unknown[]) => Promise<unknown>;
+    Reflect.set(crypto.subtle, name, (...values: unknown[]) => {
+      const work = begin(...values);
+      otherThreads.add(work);
+      return work.finally(() => otherThreads.delete(work));
+    });
+  }
+}
+
 /** What is written to a loopback socket can be read in the next turn, so two turns without an event leave nothing on its way. */
 async function waitUntilIdle(): Promise<void> {
   for (let [idleTurns, seen] = [0, -1]; idleTurns < 2;) {
-    while (drawings.size > 0) await real.delay(2);
+    while (otherThreads.size > 0) await real.delay(2);
     await timers.setImmediate();
     const { events } = performance.nodeTiming.uvMetricsInfo;
     idleTurns = events === seen ? idleTurns + 1 : 0;
-    if (idleTurns === 2 && (drawings.size > 0 || process.getActiveResourcesInfo().some(isWork))) idleTurns = 0;
+    if (idleTurns === 2 && (otherThreads.size > 0 || process.getActiveResourcesInfo().some(isWork))) idleTurns = 0;
     seen = events;
   }
 }
@@ -148,6 +159,7 @@ export async function runInVirtualTime<T>(work: () => Promise<T>): Promise<T> {
   epoch = Date.now();
   replaceClocks();
   followDrawings();
+  followKeys();
   let isOver = false;
   const result = work().finally(() => (isOver = true));
   const advance = async () => {
