@@ -1,5 +1,5 @@
 // @module-tag ci
-import { describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { Blueprint } from "../../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../../src/core/util/errors.ts";
 import { builtStage, titles } from "../../main/cluster-harness.ts";
@@ -44,6 +44,11 @@ test("a release is built once, tried unseen, and served by all web servers", asy
 });
 
 describe("afterwards", { tags: "full" }, () => {
+  // `npm run test:rest` leaves the tests above out.
+  beforeAll(async () => {
+    if (!(await current())?.includes("main")) await deploy("");
+  });
+
   test("a site whose page fails later is named, with what its cluster lacks", async () => {
     const script = Object.assign(harness.script(), { facts: { "site answer": { status: 500, complaint: null } } });
     const failing = "degraded: shop.example.org answers with status 500";
