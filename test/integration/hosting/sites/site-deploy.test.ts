@@ -46,7 +46,7 @@ test("a release is built once, tried unseen, and served by all web servers", asy
 describe("afterwards", { tags: "full" }, () => {
   // `npm run test:rest` leaves the tests above out.
   beforeAll(async () => {
-    if (!(await current())?.includes("main")) await deploy("");
+    if (!(await current())?.includes("main")) await harness.type("/site deploy demo shop");
   });
 
   test("a site whose page fails later is named, with what its cluster lacks", async () => {
