@@ -50,7 +50,10 @@ describe.skipIf((await findLabObstacle()) !== null)("changes by hand in the smal
       active,
       "mariadb -e 'CREATE DATABASE pub; CREATE TABLE pub.t (a INT); INSERT INTO pub.t VALUES (1), (2), (3)'",
     );
-    expect(await ask("/failover db demo")).toContain("replicate_wild_ignore_table = pub.t");
+    // Just after replication was stopped, the reason may be that the standby has been away.
+    await expect
+      .poll(() => ask("/failover db demo"), { timeout: 60_000, interval: 2000 })
+      .toContain("replicate_wild_ignore_table = pub.t");
     await lab.harness.type(`/node rejoin demo ${standby}`);
     expect(await run(standby, "mariadb -Ne 'SELECT COUNT(*) FROM pub.t'")).toBe("3\n");
     expect(await lab.harness.status()).toBe("consistent");
