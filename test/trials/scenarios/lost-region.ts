@@ -1,6 +1,6 @@
 /** The cluster's region is lost, the sites fail over, the region returns, and the cluster moves back. */
 import { execFile } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -68,7 +68,9 @@ done
 /** The bot's machine burns down, and another one gets the bot from the recovery sheet. */
 async function loseBot(lab: LabInUse, { environment }: Account, sheet: string): Promise<void> {
   await lab.restart(async () => {
-    await rm(lab.demoDir, { recursive: true });
+    // The release check has installed the program there, which the other machine has, too.
+    const lost = (await readdir(lab.demoDir)).filter((name) => name !== "installation");
+    for (const name of lost) await rm(join(lab.demoDir, name), { recursive: true });
     report(await runProgram(lab, environment, "restore", sheet));
   });
   await lab.harness.type("/unfreeze the old bot is gone");
