@@ -18,7 +18,13 @@ import { listStandInMounts } from "./storage-stand-in/stand-in.ts";
 const powerOffSignal = 38;
 
 /** Starts a container: the image below, the machine's own disk above, real systemd as its first process. */
-export async function startContainer(stateDir: string, lab: Lab, machine: Machine, image: Image): Promise<ProcessRef> {
+export async function startContainer(
+  stateDir: string,
+  lab: Lab,
+  machine: Machine,
+  image: Image,
+  onExit: () => void,
+): Promise<ProcessRef> {
   const dir = paths.machine(stateDir, machine.id);
   await stopOverlay(stateDir, machine.id);
   await plugContainer(lab, machine);
@@ -45,7 +51,7 @@ export async function startContainer(stateDir: string, lab: Lab, machine: Machin
     `--machine=nl${lab.id}-${String(machine.id)}`,
     `--hostname=${machine.label}`,
   ];
-  return startInLab(lab, machine.id, join(dir, "console.log"), command, { groups });
+  return startInLab(lab, machine.id, join(dir, "console.log"), command, { groups, onExit });
 }
 
 /** Mounts the machine's root; a disk that is new gets its first content. */

@@ -7,7 +7,7 @@ import { applyPortFaults } from "./faults.ts";
 import type { Hypervisor, Machine } from "./hypervisor.ts";
 import { ensureImage, type Image } from "./images.ts";
 import { paths, readMachine, writeMachine, type Lab } from "./lab.ts";
-import { filterConnections, unplug } from "./network.ts";
+import { filterConnections, switchCardsOff, unplug } from "./network.ts";
 import { cutPower } from "./power.ts";
 import { chooseKind, type HostAbilities } from "./host-check.ts";
 import { ended, isAlive } from "./process.ts";
@@ -43,12 +43,18 @@ export function realMachines(room: MachineHost): Hypervisor {
     );
     return mine;
   };
+  const isRunning = async (id: number) => isAlive((await readMachine(stateDir, id))?.process ?? null);
+  // By its turn, the machine may have been booted again.
+  const silenceIfOff = (machine: Machine) =>
+    inTurn(machine.id, async () => {
+      if (!(await isRunning(machine.id))) await switchCardsOff(room.lab.id, machine);
+    });
   return {
     kind: "lab",
-    boot: (machine) => inTurn(machine.id, () => boot(room, machine)),
+    boot: (machine) => inTurn(machine.id, () => boot(room, machine, () => void silenceIfOff(machine))),
     shutdown: (id, graceMs) => inTurn(id, () => shutdown(room, id, graceMs)),
     powerOff: (id) => inTurn(id, () => powerOff(room, id)),
-    isRunning: async (id) => isAlive((await readMachine(stateDir, id))?.process ?? null),
+    isRunning,
     setFirewall: (id, isClosed) =>
       inTurn(id, async () => {
         const record = await readMachine(stateDir, id);
@@ -64,7 +70,7 @@ export function realMachines(room: MachineHost): Hypervisor {
   };
 }
 
-async function boot(room: MachineHost, machine: Machine): Promise<void> {
+async function boot(room: MachineHost, machine: Machine, onContainerExit: () => void): Promise<void> {
   const { settings, lab, abilities } = room;
   const before = await readMachine(settings.stateDir, machine.id);
   if (isAlive(before?.process ?? null)) return;
@@ -78,7 +84,7 @@ async function boot(room: MachineHost, machine: Machine): Promise<void> {
   const addresses = machine.interfaces.flatMap((card) => (card.purpose === "public" ? card.ipv4 : []));
   await offerAddress(settings.stateDir, machine, addresses);
   const start = {
-    container: () => startContainer(settings.stateDir, lab, sized, image),
+    container: () => startContainer(settings.stateDir, lab, sized, image, onContainerExit),
     vm: () => startVm(settings, lab, sized, image, abilities.accelerator),
     uml: () => startUml(settings, lab, sized, image),
   };

@@ -168,6 +168,12 @@ export async function plugContainer(lab: Lab, machine: Machine): Promise<void> {
   }
 }
 
+/** Switches off the cards of a container that has ended. Its network outlives it, and would go on answering for its addresses. */
+export async function switchCardsOff(labId: string, machine: Machine): Promise<void> {
+  for (const index of machine.interfaces.keys())
+    await attempt("ip", ["-n", names.namespace(labId, machine.id), "link", "set", `eth${String(index)}`, "down"]);
+}
+
 /** Plugs a virtual machine's cards in: a tap device each, in the router's namespace. */
 export async function plugVm(lab: Lab, machine: Machine): Promise<void> {
   const router = names.router(lab.id);

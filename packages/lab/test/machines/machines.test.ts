@@ -224,8 +224,12 @@ describe.skipIf(reason !== null)("real machines", () => {
     await hypervisor.boot(container);
     await sshdAnswers(address(container));
     expect((await inside(container, "cat", "/root/kept")).stdout).toBe("kept\n");
-    await inside(container, "systemctl", "poweroff");
+    // By force, as a fenced node does it: nothing takes the addresses from the cards.
+    await inside(container, "poweroff", "--force");
     await expect.poll(() => hypervisor.isRunning(container.id), { timeout: 60_000 }).toBe(false);
+    await expect
+      .poll(async () => (await inside(vm, "ping", "-c1", "-W1", "10.10.0.20")).code, { timeout: 30_000 })
+      .not.toBe(0);
     await hypervisor.shutdown(vm.id, 60_000);
     expect(await readConsole(settings.stateDir, vm.id)).toContain("reboot: Power down");
     expect(await hypervisor.isRunning(vm.id)).toBe(false);
