@@ -165,6 +165,9 @@ const kernelSettings = [
   // A node that follows a gateway's ICMP redirect keeps sending to the old balancer after the public address has moved. It follows
   // them if either `all` or the network card accepts them, hence the pattern.
   "net.ipv4.conf.*.accept_redirects = 0",
+  // ARP requests name the node's own address as their sender, never a floating one. A node that returns to the VLAN before it has
+  // given up its floating address would otherwise draw the clients of that address away from the node that has taken over.
+  "net.ipv4.conf.all.arp_announce = 2",
   "",
 ].join("\n");
 

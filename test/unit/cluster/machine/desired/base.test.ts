@@ -48,7 +48,7 @@ test.each([
   ["debian12", ""],
   ["debian13", "net.ipv4.ping_group_range = 0 2147483647\n"],
 ] as const)("Nagios may ping on %s", (os, more) => {
-  const content = `kernel.panic = 10\nnet.ipv4.conf.*.accept_redirects = 0\n${more}`;
+  const content = `kernel.panic = 10\nnet.ipv4.conf.*.accept_redirects = 0\nnet.ipv4.conf.all.arp_announce = 2\n${more}`;
   const items = baseStages(cluster, { ...nodeNamed(cluster, "admin1"), os }).flatMap((stage) => stage.items);
   expect(items.find(({ key }) => key === "/etc/sysctl.d/60-nonet-kernel.conf")?.want).toMatchObject({ content });
 });
