@@ -66,22 +66,23 @@ export class PersistentConnection implements Connection {
   readonly node: string;
   /** With the port that answered last. */
   #door: SshEndpoint;
-  /** The one in use first. */
-  readonly #ports: number[];
+  /** All ports on which sshd may listen. */
+  readonly #ports: Set<number>;
   readonly #onRoundTrip: (trip: RoundTrip) => void;
   readonly #timing: Timing;
   readonly #closed = new AbortController();
   readonly #slots = createSemaphore(sessions);
   #link: Link | undefined;
-  #opening: Promise<Link> | undefined;
+  /** The tries to connect that are under way, by port. */
+  readonly #tries = new Map<number, Promise<Link>>();
   /** Resolves once sshd has answered on the link, or that is gone. After a login it is silent until PAM has opened the session. */
   #firstAnswer: Promise<void> = Promise.resolve();
-  /** Why the node's own port did not answer. That the others do not either is no news. */
-  #ownPortError: unknown;
+  /** Whether the last try to connect got no answer. */
+  #wasUnreachable = false;
 
   /**
    * @param door how to get in; its port is the first that is tried
-   * @param otherPorts tried in turn when that one does not answer (a move of sshd may have been cut short)
+   * @param otherPorts tried as well once that one has not answered (a move of sshd may have been cut short)
    */
   constructor(
     endpoint: SshEndpoint,
@@ -91,13 +92,13 @@ export class PersistentConnection implements Connection {
   ) {
     this.node = endpoint.node;
     this.#door = endpoint;
-    this.#ports = [endpoint.port, ...otherPorts];
+    this.#ports = new Set([endpoint.port, ...otherPorts]);
     this.#onRoundTrip = onRoundTrip;
     this.#timing = timing;
   }
 
   get port(): number {
-    return this.#ports[0] ?? this.#door.port;
+    return this.#door.port;
   }
 
   async run(request: ScriptRequest, options: Required<CallOptions>): Promise<Output> {
@@ -167,8 +168,7 @@ export class PersistentConnection implements Connection {
       });
     }
     const old = this.#link;
-    this.#link = newLink;
-    this.#ports.splice(0, Infinity, port, ...this.#ports.filter((other) => other !== port));
+    this.#use(newLink);
     void this.#slots.idle().then(() => old?.close());
   }
 
@@ -213,23 +213,44 @@ export class PersistentConnection implements Connection {
     return this.#open() ?? (await retryConnect(async () => this.#open() ?? this.#reopen(), signal, this.#timing));
   }
 
-  /** One try, shared by all who wait for it. */
-  #reopen(): Promise<Link> {
-    this.#opening ??= (async () => {
-      try {
-        const link = await this.#connect(this.port, this.#closed.signal);
-        this.#firstAnswer = pingOver(link, link.gone).catch(() => undefined);
-        return (this.#link = link);
-      } catch (error) {
-        const isUnreachable = toFailure(error).code === "unreachable";
-        if (isUnreachable && this.port === this.#door.port) this.#ownPortError = error;
-        this.#ports.push(...this.#ports.splice(0, 1));
-        throw isUnreachable ? (this.#ownPortError ?? error) : error;
-      } finally {
-        this.#opening = undefined;
+  /**
+   * One try to connect. It always includes the port in use: the firewall drops what goes to the others, so their silence says nothing
+   * about a node that has come back.
+   */
+  async #reopen(): Promise<Link> {
+    const ports = new Set([this.port, ...(this.#wasUnreachable ? this.#ports : [])]);
+    try {
+      return await Promise.any(ports.values().map((port) => this.#tryPort(port)));
+    } catch (error) {
+      const openedMeanwhile = this.#open();
+      if (openedMeanwhile !== undefined) return openedMeanwhile;
+      const errors: readonly unknown[] = (error as AggregateError).errors;
+      const refusal = errors.find((each) => toFailure(each).code !== "unreachable");
+      this.#wasUnreachable = refusal === undefined;
+      throw refusal ?? errors[0];
+    }
+  }
+
+  /** Connects over one port; all who ask meanwhile share the try. If two ports answer, the later link is closed. */
+  #tryPort(port: number): Promise<Link> {
+    return this.#tries.getOrInsertComputed(port, async () => {
+      const link = await this.#connect(port, this.#closed.signal).finally(() => this.#tries.delete(port));
+      const earlier = this.#open();
+      if (earlier !== undefined) {
+        link.close();
+        return earlier;
       }
-    })();
-    return this.#opening;
+      this.#firstAnswer = pingOver(link, link.gone).catch(() => undefined);
+      this.#use(link);
+      return link;
+    });
+  }
+
+  #use(link: Link): void {
+    this.#link = link;
+    this.#door = { ...this.#door, port: link.port };
+    this.#ports.add(link.port);
+    this.#wasUnreachable = false;
   }
 
   async #connect(port: number, signal: AbortSignal): Promise<Link> {
@@ -238,8 +259,6 @@ export class PersistentConnection implements Connection {
     try {
       const link = await openLink({ ...this.#door, port }, limit, await this.#door.loginKeys?.());
       this.#account(port, "connect", 0, started);
-      this.#door = { ...this.#door, port };
-      this.#ownPortError = undefined;
       return link;
     } catch (error) {
       // Somebody who no longer wants to connect says nothing about the node.

@@ -11,7 +11,7 @@ interface FleetNode {
   /** Address or host name. */
   readonly host: string;
   readonly port: number;
-  /** Tried in turn when `port` does not answer: where sshd may be if a move of it was cut short. */
+  /** Tried as well once `port` has not answered: where sshd may be if a move of it was cut short. */
   readonly otherPorts?: readonly number[];
   /** The pinned key, `ssh-ed25519 AAAA…`; with any other the node is refused. */
   readonly hostKey: string;

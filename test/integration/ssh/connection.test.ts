@@ -165,6 +165,28 @@ describe.skipIf(noSshd !== undefined)(
       expect(target.port).toBe(sshd.port);
     });
 
+    test.each([1, 2, 3])(
+      "a node that has missed %i calls is reached by the first one after its return",
+      async (missed) => {
+        const own = await createSshd();
+        onTestFinished(() => own.remove());
+        const otherPorts = [await freePort()];
+        const target = newFleet({ key: own.key }).target(node({ port: own.port, hostKey: own.hostKey, otherPorts }));
+        // With a limit for silence, the first try to connect decides.
+        const call = () => target.exec(sh`echo back`, { signal, deadlineMs: 60_000, silenceMs: 30_000 });
+        for (let count = 0; count < missed; count++)
+          expect(await failure(call())).toMatchObject({ code: "unreachable" });
+        await own.start();
+        expect(await call()).toMatchObject({ stdout: "back\n" });
+      },
+    );
+
+    test("a refusal at another port is reported, and not the silence of the first", async () => {
+      const hostKey = `${sshd.hostKey.slice(0, -4)}AAAA`;
+      const target = fleet.target(node({ port: await freePort(), otherPorts: [sshd.port], hostKey }));
+      expect(await failure(target.exec(sh`true`, { signal }))).toMatchObject({ code: "host_key_changed" });
+    });
+
     test("after sshd was killed and came back, the next call connects again", async () => {
       const target = newFleet({ timing: { ...quick, keepTryingMs: 10_000 } }).target(node());
       await target.exec(sh`true`, { signal });
