@@ -258,4 +258,4 @@ export const describeRekey = (cluster: Cluster): string =>
   );
 
 export const describeUnrotated = (cluster: Cluster): string =>
-  `Not rotated: tokens for Linode and chats, ${cluster.blueprint.mail ? "the mail relay's password, " : ""}settings of sites, and people's one-time codes (see ${docsPath("security.md")}).`;
+  `Not rotated: tokens for Linode and chats, ${cluster.blueprint.mail ? "the mail relay's password, " : ""}settings of sites, Laravel's APP_KEY, and people's one-time codes (see ${docsPath("security.md")}).`;

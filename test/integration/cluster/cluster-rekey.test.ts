@@ -98,7 +98,7 @@ it("makes all anew while every page is complete, and shows no secret", async () 
   expectAllNew(before, after);
   await expectOnlyNewAccepted();
   const card = JSON.stringify([end.asked, end.card, end.result]);
-  expect(card).toContain("Not rotated: ");
+  expect(card).toMatch(/Not rotated: [^.]*APP_KEY/);
   expect([...Object.values(before), ...Object.values(after)].filter((value) => card.includes(value))).toEqual([]);
   const { changes } = harness.script();
   // Corosync reads its key on both nodes of a pair at once.
