@@ -47,7 +47,7 @@ export function configPage(): string {
 Nonet reads \`nonet.yaml\` and the environment. [nonet.example.yaml](../nonet.example.yaml) is a file to begin with. Secrets
 belong into the environment: into a file \`.env\` in the folder where Nonet starts (mode 0600), or into systemd credentials.
 In \`.env\`, put a value with \`#\` in quotes, and a space before a comment.
-An empty variable counts as not set; one of the shell precedes that of the file. Every mistake is reported with its line and
+An empty variable counts as not set. A variable of the shell overrides the one in \`.env\`. Every mistake is reported with its line and
 a right value before anything is touched; \`nonet doctor\` checks tokens, regions and plans as well.
 The file may have 4 MB, and 10,000 entries in one list or section.
 

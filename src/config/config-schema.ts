@@ -56,7 +56,7 @@ export const ConfigFile = z.strictObject({
         .min(1)
         .default("127.0.0.1")
         .describe(
-          "Address it listens on. Only Slack and pushes of repositories have to sign what they send; it asks nobody else who they are.",
+          "Address it listens on. Requests of Slack and of git hosts must be signed; all others need no login.",
         ),
       port: z.int().min(1).max(65535).default(9322).describe("Port it listens on."),
     })

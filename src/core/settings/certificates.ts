@@ -6,7 +6,7 @@ export const CertificateSettings = z.strictObject({
     .email()
     .optional()
     .meta({
-      description: "Where an authority writes when something is wrong. Let's Encrypt writes to nobody, but Nonet does.",
+      description: "Contact address for the authority. Let's Encrypt sends no warnings; Nonet raises alerts instead.",
       examples: ["ops@example.org"],
     }),
   directory: z
