@@ -97,7 +97,12 @@ test.concurrent(
       Promise.all(
         databases.map(({ linodeId }) => cloud.shutdown(linodeId, { signal: context.signal, report: () => undefined })),
       );
-    const alert = await team.waitAfter(switchOff, "an alert with a mention", ({ hasMention }) => hasMention);
+    // If they go off in the middle of a check round, the card tells of the site first, and of the cause a round later.
+    const alert = await team.waitAfter(
+      switchOff,
+      "an alert with a mention that names a database",
+      ({ hasMention, content }) => hasMention && /db[12]/.test(content),
+    );
     expect(alert.content).toMatch(/🚨.*db[12]/u);
   },
 );
