@@ -150,8 +150,12 @@ describe.skipIf(reason !== null)("npm run demo", () => {
   // What never comes would otherwise be waited for as long as a whole build may take.
   it("brings it back when one asks in Slack and another approves in Discord", { timeout: 600_000 }, async () => {
     await buildIt(team);
-    expect(team.slackCard("demo runs on 9 nodes; all checks passed")).toBeDefined();
-    expect(team.discordCard("demo runs on 9 nodes; all checks passed")).toBeDefined();
+    // The card of the first build has the same verdict.
+    const readSlack = () => JSON.stringify(team.slackCard("started by alice")?.blocks);
+    const readDiscord = () => JSON.stringify(team.discordCard("started by alice")?.wire.components);
+    await team.slack.until(() => /[✓❌] \/cluster build/u.test(readSlack()));
+    expect(readSlack()).toContain("demo runs on 9 nodes; all checks passed");
+    await expect.poll(readDiscord, { timeout: 60_000 }).toContain("demo runs on 9 nodes; all checks passed");
     await untilConsistent();
     expect(team.slack.problems).toEqual([]);
     expect(team.discord.problems).toEqual([]);
@@ -207,11 +211,13 @@ describe.skipIf(reason !== null)("npm run demo", () => {
     await team.slack.until(() => team.slackCard("lb1 is isolated") !== undefined);
     await team.discord.until(() => team.discordCard("lb1 is isolated") !== undefined);
     console.log(`told in both chats after ${Math.round((Date.now() - cut) / 1000)} s`);
-    // Its text changes while the node returns.
-    const card = team.slackCard("lb1 is isolated");
-    expect(JSON.stringify(card?.blocks)).toContain("lb2");
+    expect(JSON.stringify(team.slackCard("lb1 is isolated")?.blocks)).toContain("lb2");
     await lab("fault", "lb1", "heal");
-    await team.slack.until(() => JSON.stringify(card?.blocks).includes("lasted"));
+    // The storage is still recovering. Its card names lb1 too, and either card may be continued in a newer one.
+    const readCards = () => team.slack.messages("C0OPS").map(({ blocks }) => JSON.stringify(blocks));
+    await expect
+      .poll(readCards, { timeout: 480_000, interval: 1000 })
+      .toContainEqual(expect.stringMatching(/✓ demo: lb1 is back.*lasted/u));
   });
 
   it("takes everything down when the person leaves", async () => {
