@@ -3,6 +3,7 @@ import { sha256 } from "../util/hash.ts";
 import { canonicalJson, type Json } from "../util/json.ts";
 import { Disruption } from "../cluster/disruption.ts";
 import { Change } from "../cluster/operation.ts";
+import { Loss } from "./loss.ts";
 import { listAddressWarnings } from "./outgoing-addresses.ts";
 import { removeEffects } from "./plan-effects.ts";
 
@@ -63,6 +64,8 @@ export const Plan = z.object({
   explanation: z.array(z.string()).readonly().exactOptional(),
   /** What visitors or data suffer, in a sentence or two. Without it, cards say what the risk allows, and promise nothing. */
   impact: z.string().exactOptional(),
+  /** All that the run takes away. Without any, nothing is lost: no row, file, queued mail, key, job or setting. */
+  losses: z.array(Loss).readonly().exactOptional(),
   /** Sites of which `impact` warns that they may not answer afterwards. The loss of any other fails the run. */
   disruptedSites: z.array(z.string()).readonly().exactOptional(),
   /** How the bill changes, where that is not the price of `creates` and `deletes`: `$24.00 more a month`. */

@@ -5,6 +5,7 @@
   python3 exact_dump load [--socket PATH] DATABASE <DUMP
 
 With --socket it connects as root; otherwise with DB_HOST, DB_USERNAME and DB_PASSWORD. `load` replaces DATABASE.
+A database that is not live must run no events: with NONET_EVENTS_FILE, `load` writes their SQL there instead of creating them.
 Exit status: 1 if it failed, 3 if the loaded database differs from its source.
 """
 

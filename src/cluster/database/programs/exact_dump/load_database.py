@@ -1,8 +1,10 @@
 """Written by Nonet. Loads dumps of `dump_database.py` as they are, and has the result compared with their manifests."""
 
+import os
 import re
 from collections.abc import Callable
 from contextlib import closing
+from pathlib import Path
 from typing import IO
 
 from nonet.mariadb import DatabaseError, Server
@@ -82,8 +84,10 @@ class DatabaseLoad:
         with closing(open_session(self.server, self.database)) as session:
             comparison = DatabaseComparison(session, self.database, self.manifest, self.source.definer_host)
             comparison.compare_all_but_events()
+            if events_file := os.environ.get("NONET_EVENTS_FILE"):
+                Path(events_file).write_bytes(b"".join(self.events))
             # Once they exist, events may change rows.
-            if not comparison.result.differences:
+            elif not comparison.result.differences:
                 self.create_events()
                 comparison.compare_events()
             return comparison.result
