@@ -91,6 +91,7 @@ export {
   type Operation,
   type StateReader,
 } from "./core/cluster/operation.ts";
+export { Loss } from "./core/run/loss.ts";
 export {
   Plan,
   completePlan,

@@ -3,6 +3,7 @@ import { playbook } from "../../src/core/run/playbook.ts";
 import { pluralize } from "../../src/core/util/format.ts";
 import { build } from "./cluster-build.ts";
 import { planBuild } from "./steps/plan-build.ts";
+import { describeImpact } from "../../src/core/cards/impact.ts";
 import { formatPlanDiff } from "../../src/core/cards/plan-lines.ts";
 import { summarizePlan } from "../../src/core/cards/plan-summary.ts";
 import { joinLines } from "../steps/join-text.ts";
@@ -37,7 +38,7 @@ export const plan = playbook({
     const { lines, minor } = summarizePlan(plan);
     return {
       ...result,
-      text: joinLines(`Impact: ${plan.impact}`, ...lines, ...minor),
+      text: joinLines(`Impact: ${describeImpact({ losses: [], ...plan })}`, ...lines, ...minor),
       diff: formatPlanDiff(plan),
       next: [{ command: `/cluster build ${name}`, label: "Build" }],
     };

@@ -1,8 +1,10 @@
 import { canonicalJson } from "../util/json.ts";
 import { lineDiff } from "../util/line-diff.ts";
 import type { Change } from "../cluster/operation.ts";
+import { coversLosses, type Loss } from "../run/loss.ts";
 import type { Plan } from "../run/plan.ts";
 import { removeEffects } from "../run/plan-effects.ts";
+import { describeLosses } from "./impact.ts";
 import { formatPrice } from "./plan-lines.ts";
 
 /** Differences between two lists, by the names of their entries. */
@@ -19,12 +21,16 @@ export interface PlanDiff {
   readonly deletes: ListDiff;
   /** Monthly price before and after; `null` when it is unchanged. */
   readonly monthlyUsd: readonly [before: number | null, after: number | null] | null;
+  /** Losses before and after, where they differ. */
+  readonly losses?: readonly [before: readonly Loss[], after: readonly Loss[]];
 }
 
 /** Compares the changes of two plans. */
 export function planDiff(before: Plan, after: Plan): PlanDiff {
   const machine = ({ node, label }: { readonly node: string; readonly label: string }) => `${node} (${label})`;
+  const losses = [before.losses ?? [], after.losses ?? []] as const;
   return {
+    ...(!coversLosses(...losses) && { losses }),
     creates: compare(before.creates, after.creates, machine, ({ type, region, monthlyUsd }) =>
       [type, region, ...(monthlyUsd === null ? [] : [formatPrice(monthlyUsd)])].join(", "),
     ),
@@ -49,6 +55,7 @@ function describeChange({ field, have, want }: Change): string {
 /** Formats the differences, one line each. Without any, the plans differ only in the observations behind them. */
 export function planDiffLines(diff: PlanDiff): string[] {
   const lines = [
+    ...(diff.losses === undefined ? [] : listLossLines(...diff.losses)),
     ...listLines("create", diff.creates),
     ...listLines("change", diff.changes),
     ...listLines("delete", diff.deletes),
@@ -56,6 +63,11 @@ export function planDiffLines(diff: PlanDiff): string[] {
   ];
   return lines.length === 0 ? ["The changes are the same, but the state of the cluster is different."] : lines;
 }
+
+const listLossLines = (before: readonly Loss[], after: readonly Loss[]): string[] => [
+  ...(before.length === 0 ? [] : [`- ${describeLosses(before)}`]),
+  ...(after.length === 0 ? [] : [`+ ${describeLosses(after)}`]),
+];
 
 function listLines(verb: string, { added, removed, different }: ListDiff): string[] {
   return [

@@ -2,6 +2,7 @@ import { describeFailure } from "../util/errors.ts";
 import { formatElapsed } from "../util/format.ts";
 import type { Result } from "../run/playbook.ts";
 import type { RunView } from "../run/run-events.ts";
+import { describeLosses } from "./impact.ts";
 import { formatPlan } from "./plan-lines.ts";
 import { commandLineOf } from "./run-queue-position.ts";
 import { describeRunState } from "./run-summary.ts";
@@ -9,9 +10,12 @@ import type { Table } from "./table.ts";
 
 /** All that a run planned, found and did, of which its card shows the most important. */
 export function runDetails(view: RunView): Result {
-  const { approval, result } = view;
+  const { approval, result, losses } = view;
   const plan = approval?.plan ?? null;
-  const text = (result === null ? (plan?.explanation ?? []) : [result.confidential, result.text])
+  const text = [
+    describeLosses(losses ?? []),
+    ...(result === null ? (plan?.explanation ?? []) : [result.confidential, result.text]),
+  ]
     .filter(Boolean)
     .join("\n");
   return {
@@ -20,6 +24,7 @@ export function runDetails(view: RunView): Result {
     table: result?.brief?.table === undefined ? stepTable(view) : (result.table ?? stepTable(view)),
     ...(text !== "" && { text }),
     diff: result?.diff ?? (plan === null ? [] : formatPlan(plan)),
+    data: { losses: losses ?? null },
   };
 }
 

@@ -6,15 +6,9 @@ import type { ApprovalView } from "../run/approval.ts";
 import { formatUtcTime } from "../util/format.ts";
 import type { Plan } from "../run/plan.ts";
 import type { CardQuestion } from "./card.ts";
+import { describeImpact } from "./impact.ts";
 import { formatPrice } from "./plan-lines.ts";
 import { summarizePlan, explainPlan } from "./plan-summary.ts";
-
-/** For plans that do not say more. They promise nothing. */
-const impacts: Readonly<Record<ApprovalView["risk"], string>> = {
-  reversible: "Not assessed; the change can be undone.",
-  outage: "May disrupt the service.",
-  dataloss: "Deletes data for good.",
-};
 
 /** What people are asked while an approval is open. */
 export function createQuestion(approval: ApprovalView, run: Pick<RunOrigin, "startTime" | "agent"> = {}): CardQuestion {
@@ -36,6 +30,8 @@ export function createQuestion(approval: ApprovalView, run: Pick<RunOrigin, "sta
   const start = startTime === undefined || plan === null ? undefined : formatStartTime(startTime);
   const { lines, left } = plan === null ? { lines: [], left: 0 } : summarizePlan(plan);
   const warnings = (plan?.warnings ?? []).map((warning) => ["Careful", warning] as const);
+  const losses = (plan ?? question)?.losses;
+  const impact = describeImpact({ risk, impact: plan?.impact, losses });
   const proposal =
     run.agent === undefined
       ? []
@@ -48,7 +44,7 @@ export function createQuestion(approval: ApprovalView, run: Pick<RunOrigin, "sta
       start && `Starts on ${start}.`,
       ...proposal.map((field) => `${field.join(": ")}.`),
       `Needs approval from ${approvers}.`,
-      plan?.impact,
+      (plan?.impact ?? losses?.[0]) && impact,
       notes,
       cost && `Cost: ${cost}.`,
       `Expires at ${expiry}${otherwise}.`,
@@ -57,7 +53,7 @@ export function createQuestion(approval: ApprovalView, run: Pick<RunOrigin, "sta
     fields: [
       ...warnings,
       ...(start === undefined ? [] : [["Starts", start] as const]),
-      ["Impact", plan?.impact ?? impacts[risk]],
+      ["Impact", impact],
       ...(cost === undefined ? [] : [["Cost", cost] as const]),
       ...proposal,
       [votes.length === 0 ? "Approver" : "Waiting for", approvers],

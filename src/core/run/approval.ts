@@ -1,4 +1,5 @@
 import type { ApprovalRequirement, Vote } from "./approval-requirement.ts";
+import type { Loss } from "./loss.ts";
 import type { Plan, Risk } from "./plan.ts";
 import type { Table } from "../cards/table.ts";
 
@@ -19,6 +20,8 @@ export interface ApprovalQuestion {
     readonly table?: Table;
     readonly text?: string;
   };
+  /** What a yes takes away, beyond the losses of the plan. */
+  readonly losses?: readonly Loss[];
   /** One sentence with a question mark: `Promote db2?` */
   readonly question: string;
   /** What happens without a yes, completing “Expires at 20:32; then …”: `db1 stays the primary`. */

@@ -1,5 +1,6 @@
 import { splitIntoLines } from "../cluster/split-change.ts";
 import { canonicalJson } from "../util/json.ts";
+import { coversLosses } from "./loss.ts";
 import { planHash, type Plan, type PlannedChange } from "./plan.ts";
 
 const nameItem = ({ node, operation, key }: PlannedChange): string =>
@@ -24,8 +25,10 @@ export function listRealDifferences(approved: Plan, current: Plan): string[] {
   const items = new Set([...after, ...before].flatMap(({ name, text }) => (common.has(text) ? [] : name)));
   if (items.size > 0) return [...items];
   if (canonicalJson(before) !== canonicalJson(after)) return ["the order of its changes"];
-  const isRestSame = planHash({ ...approved, changes: [] }) === planHash({ ...current, changes: [] });
-  return isRestSame ? [] : ["its machines, price, risk or preconditions"];
+  // Releases before 0.5.0 named losses in sentences only.
+  if (approved.losses !== undefined && !coversLosses(approved.losses, current.losses ?? [])) return ["its losses"];
+  const hashRest = (plan: Plan) => planHash({ ...plan, changes: [], losses: [] });
+  return hashRest(approved) === hashRest(current) ? [] : ["its machines, price, risk or preconditions"];
 }
 
 /** A release may spread derived lines over more files of a node than the approved plan changes there, if that interrupts nothing. */

@@ -62,9 +62,12 @@ export const Plan = z.object({
   warnings: z.array(z.string()).readonly().exactOptional(),
   /** What is good to know, but decides nothing. In chats it is in the thread. */
   explanation: z.array(z.string()).readonly().exactOptional(),
-  /** What visitors or data suffer, in a sentence or two. Without it, cards say what the risk allows, and promise nothing. */
+  /** What visitors notice, in a sentence or two; losses are not repeated here. Without it, cards say what the risk allows. */
   impact: z.string().exactOptional(),
-  /** All that the run takes away. Without any, nothing is lost: no row, file, queued mail, key, job or setting. */
+  /**
+   * All that the run takes away. An empty list promises that nothing is lost: no row, file, queued mail, key, job or setting. The engine
+   * gives one to the plans of Nonet's own playbooks. Those of extensions and of releases before 0.5.0 may have none, and promise nothing.
+   */
   losses: z.array(Loss).readonly().exactOptional(),
   /** Sites of which `impact` warns that they may not answer afterwards. The loss of any other fails the run. */
   disruptedSites: z.array(z.string()).readonly().exactOptional(),
@@ -136,5 +139,8 @@ export function isEmptyPlan(plan: Plan): boolean {
 export function planHash(plan: Plan): string {
   const { playbook, version, cluster, input, risk, creates, deletes, monthlyUsd, fingerprint } = plan;
   const approved = { playbook, version, cluster, input, risk, creates, deletes, monthlyUsd, fingerprint };
-  return sha256(canonicalJson({ ...approved, changes: removeEffects(plan.changes) }));
+  const { losses = [] } = plan;
+  return sha256(
+    canonicalJson({ ...approved, changes: removeEffects(plan.changes), ...(losses.length > 0 && { losses }) }),
+  );
 }

@@ -26,7 +26,7 @@ export interface Playbook<I extends object = object> {
   readonly version: number;
   readonly input: z.ZodType<I>;
   readonly risk: Risk;
-  /** What visitors or data suffer, where that is the same for all of its plans. */
+  /** What visitors notice, where that is the same for all of its plans. */
   readonly impact?: string;
   /** The cluster it changes; runs that change the same cluster are queued. */
   cluster(input: I): string | null;

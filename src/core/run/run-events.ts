@@ -1,7 +1,8 @@
 import { applyApprovalEvent, type ApprovalEvent, type ApprovalView } from "./approval.ts";
 import type { Failure } from "../util/errors.ts";
-import type { Json } from "../util/json.ts";
+import { canonicalJson, type Json } from "../util/json.ts";
 import type { QueuePosition } from "../cards/run-queue-position.ts";
+import type { Loss } from "./loss.ts";
 import type { Risk } from "./plan.ts";
 import type { Result, StepName } from "./playbook.ts";
 import type { Identity } from "../command/caller.ts";
@@ -109,6 +110,8 @@ export interface RunView extends RunOrigin {
   readonly steps: readonly StepView[];
   /** The open approval, or else the last one. */
   readonly approval: ApprovalView | null;
+  /** Those of its latest plan, and of the questions that got a yes. Absent while none of them has a list of losses. */
+  readonly losses?: readonly Loss[];
   /** The break-glass approval, if there was one. */
   readonly glass: {
     readonly actor: string;
@@ -233,8 +236,11 @@ function change(view: RunView, event: Exclude<RunEvent, { kind: "run.queued" }>)
       const { name, failure, seconds } = event;
       return { steps: update(view.steps, name, { state: "failed", sentence: failure.message, failure, seconds }) };
     }
-    case "approval.requested":
-      return { state: "waiting", approval: { ...event.approval, verdict: null, by: null, votes: [], refused: null } };
+    case "approval.requested": {
+      const losses = event.approval.plan?.losses;
+      const approval = { ...event.approval, verdict: null, by: null, votes: [], refused: null };
+      return { state: "waiting", approval, ...(losses !== undefined && { losses }) };
+    }
     case "glass.broken": {
       const { actor, login, reason, review } = event;
       return { glass: { actor, login, reason, review, acknowledgedBy: null } };
@@ -248,8 +254,16 @@ function change(view: RunView, event: Exclude<RunEvent, { kind: "run.queued" }>)
       return {
         state: view.state === "waiting" && event.kind === "approval.decided" ? findStateAfter(view, event) : view.state,
         approval: applyApprovalEvent(view.approval, event),
+        ...(event.kind === "approval.decided" && event.verdict === "approved" && addAcceptedLosses(view)),
       };
   }
+}
+
+/** A question is asked again if its votes no longer count, so its losses may be there already. */
+function addAcceptedLosses({ approval, losses = [] }: RunView): Pick<RunView, "losses"> {
+  const accepted = approval?.question?.losses;
+  if (accepted === undefined) return {};
+  return { losses: [...new Map([...losses, ...accepted].map((loss) => [canonicalJson(loss), loss])).values()] };
 }
 
 function findStateAfter({ startTime }: RunView, { verdict, at }: Extract<RunEvent, { kind: "approval.decided" }>) {

@@ -8,6 +8,7 @@ import { planDiff, planDiffLines } from "../../core/cards/plan-diff.ts";
 import { sha256 } from "../../core/util/hash.ts";
 import type { Json } from "../../core/util/json.ts";
 import { isEmptyPlan, planHash, Plan } from "../../core/run/plan.ts";
+import { coversLosses } from "../../core/run/loss.ts";
 import { listRealDifferences } from "../../core/run/plan-after-update.ts";
 import { isApartRun, type Playbook, type Result } from "../../core/run/playbook.ts";
 import type { RunGuard } from "../../core/run/run-guard.ts";
@@ -166,10 +167,15 @@ async function approvePlan(
   }
 }
 
-/** A booked plan keeps its hash where an update only writes it down in another way. For any other, people are there to be asked again. */
+/**
+ * A plan keeps its hash where its losses only begin later, and a booked one also where an update only writes it down in another way.
+ * For any other, people are there to be asked again.
+ */
 async function hashForApproval({ run, runs }: Execution, approved: Plan, current: Plan): Promise<string> {
   const isUpdated = run.isScheduled && (await run.guard(() => runs.predatesUpdate(run.id)));
-  return planHash(isUpdated && listRealDifferences(approved, current).length === 0 ? approved : current);
+  if (isUpdated && listRealDifferences(approved, current).length === 0) return planHash(approved);
+  const { losses = [] } = approved;
+  return planHash(coversLosses(losses, current.losses ?? []) ? { ...current, losses } : current);
 }
 
 /** `Run.ask`: requests an approval until the votes for it still count when the run continues, or it is not given. */
@@ -228,6 +234,7 @@ function makePlan(
     // What a playbook expects holds for real machines.
     const expected = context.services.isSimulated === true ? null : plan.usualSeconds;
     const usualSeconds = expected ?? (await runs.typicalDurations(record.playbook)).run;
-    return { sentence: plan.summary, value: { ...plan, usualSeconds } };
+    const declared = playbook.isExtension === true ? plan : { losses: [], ...plan };
+    return { sentence: plan.summary, value: { ...declared, usualSeconds } };
   });
 }

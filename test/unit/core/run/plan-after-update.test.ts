@@ -15,6 +15,7 @@ const approved = { ...testPlan("reversible", "demo"), changes: [edit] };
 
 test.each<[string, Partial<Plan>]>([
   ["other words", { summary: "Other.", impact: "Other.", changes: [{ ...edit, effects: ["other"] }] }],
+  ["losses, which the approved one could not declare", { losses: [{ kind: "rows" }] }],
   ["other lines that stay", { changes: [editFile("z\n", "z\nb\n", { digest: "2" })] }],
   ["only the line that changes", { changes: [editFile(null, "b")] }],
   ["other derived lines", { changes: [editFile(null, "c", { isDerived: true })] }],
@@ -47,4 +48,9 @@ test("an approval for one account does not hold for a second, although derived",
   const account = { ...edit, operation: "user", key: "shop" };
   const changes = [account, { ...account, key: "blog", isDerived: true }];
   expect(listRealDifferences({ ...approved, changes: [account] }, { ...approved, changes })).toHaveLength(1);
+});
+
+test("an approval that declares its losses holds for no others", () => {
+  const current: Plan = { ...approved, losses: [{ kind: "rows" }] };
+  expect(listRealDifferences({ ...approved, losses: [] }, current)).toEqual(["its losses"]);
 });

@@ -1,0 +1,87 @@
+import { findSince, type Loss } from "../run/loss.ts";
+import type { Risk } from "../run/plan.ts";
+import { formatDateTime, joinWithAnd } from "../util/format.ts";
+
+/** A plan, or a question of a run. */
+interface Assessment {
+  readonly risk: Risk;
+  readonly impact?: string | undefined;
+  readonly losses?: readonly Loss[] | undefined;
+}
+
+/** For those that do not say more. They promise nothing. */
+const impactsOfRisk: Readonly<Record<Risk, string>> = {
+  read: "Changes nothing.",
+  reversible: "Not assessed; the change can be undone.",
+  outage: "May disrupt the service.",
+  dataloss: "Deletes data for good.",
+};
+
+/** The Impact line. Losses come first, because chats cut a long line at its end. */
+export function describeImpact({ risk, impact, losses }: Assessment): string {
+  if (losses !== undefined && losses.length > 0) {
+    const noticed = impact ?? (risk === "outage" ? impactsOfRisk.outage : undefined);
+    return noticed === undefined ? describeLosses(losses) : `${describeLosses(losses)} ${noticed}`;
+  }
+  const noticed = impact ?? impactsOfRisk[risk];
+  return losses === undefined || risk === "dataloss" ? noticed : `${noticed} Nothing is lost.`;
+}
+
+/** `Lost: the database and the files of shop; the key SITE_SECRET of shop.` Empty without losses. */
+export function describeLosses(losses: readonly Loss[]): string {
+  const { Lost = [], "May be lost": possible = [] } = Object.groupBy(losses, ({ isPossible }) =>
+    isPossible === true ? "May be lost" : "Lost",
+  );
+  return Object.entries({ Lost, "May be lost": possible })
+    .flatMap(([label, group]) => (group.length === 0 ? [] : `${label}: ${listLossPhrases(group).join("; ")}.`))
+    .join(" ");
+}
+
+/** One phrase for all losses that differ only in which thing they name. */
+function listLossPhrases(losses: readonly Loss[]): string[] {
+  const groups = Map.groupBy(losses, (loss) => {
+    const kind = loss.kind === "files" ? "rows" : loss.kind;
+    return JSON.stringify([kind, loss.site, findSince(loss), "onlyOn" in loss && loss.onlyOn]);
+  });
+  return [...groups.values()].flatMap((group) =>
+    group.slice(0, 1).map((first) => describeGroup(first, [...new Set(group.map(nameLoss))])),
+  );
+}
+
+function nameLoss(loss: Loss): string {
+  switch (loss.kind) {
+    case "rows":
+      if (loss.table !== undefined) return `the table ${loss.table}`;
+      return loss.site === undefined || loss.hasFurtherDatabases === true ? "the databases" : "the database";
+    case "files":
+      return loss.folder === undefined ? "the files" : `the folder ${loss.folder}`;
+    case "mail":
+      return loss.name ?? "the undelivered mail";
+    case "job":
+      return `“${loss.name}”`;
+    default:
+      return loss.name;
+  }
+}
+
+function describeGroup(loss: Loss, names: readonly string[]): string {
+  const things = joinWithAnd(names);
+  const ofSite = loss.site === undefined ? "" : ` of ${loss.site}`;
+  switch (loss.kind) {
+    case "rows":
+    case "files": {
+      const data = `${things} of ${loss.site ?? "all sites"}`;
+      const since = loss.since === undefined ? "" : ` since ${formatDateTime(loss.since)}`;
+      if (loss.onlyOn !== undefined) return `writes to ${data}${since} that exist only on ${loss.onlyOn}`;
+      return since === "" ? `the current content of ${data}` : `writes to ${data}${since}`;
+    }
+    case "mail":
+      return `${things}${ofSite}${loss.onlyOn === undefined ? "" : ` on ${loss.onlyOn}`}`;
+    case "key":
+    case "job":
+    case "setting":
+      return `the ${loss.kind}${names.length === 1 ? "" : "s"} ${things}${ofSite}`;
+    default:
+      return `${things}${ofSite}`;
+  }
+}
