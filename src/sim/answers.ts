@@ -133,9 +133,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "restored point": (simulated, { name }): RestoredPoint => {
     const [{ moment } = {}] = statesOf(simulated, name, "restored databases");
     const at = typeof moment === "number" ? moment : secondsNow();
-    const rows = { "site.nonet_status": 2 };
     const position = formatPosition(transactionsOf(simulated));
-    return { id: "simulated", moment: "counted", until: at, position, copied: at, rows, differences: [] };
+    return { id: "simulated", moment: "counted", until: at, position, copied: at, tables: 1, differences: [] };
   },
   "restored backup start": (simulated, { name }) => {
     const [{ moment } = {}] = statesOf(simulated, name, "restored storage");

@@ -2,26 +2,40 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { comparePair } from "../harness/database/compared-pair.ts";
+import { listManyTables, type TableCounts } from "../harness/database/many-tables.ts";
 import { startPair, type Pair } from "../harness/database/mariadb-pair.ts";
 import { addSite, type SiteOnPair } from "../harness/database/site-on-pair.ts";
 import { receiveCopy, seededData, sendCopy } from "../../src/cluster/database/ops/database-copy.ts";
+import { tableRisks } from "../../src/cluster/database/ops/facts/table-risks.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
+import { loadedDatabases, loadReport } from "../../src/features/backups/ops/loaded-databases.ts";
 import { backupSettings, backupTools } from "../../src/features/backups/ops/backup-files.ts";
 import { receiveDump } from "../../src/features/backups/ops/received-dump.ts";
-import { dumpRestoredDatabase, restoredDatabases } from "../../src/features/backups/ops/restored-databases.ts";
+import {
+  dumpRestoredDatabase,
+  restoredDatabases,
+  restoredPoint,
+} from "../../src/features/backups/ops/restored-databases.ts";
 import { copyPath, siteCopy } from "../../src/features/hosting/sites/ops/site-copy.ts";
+import { tryInLab } from "./large-database/in-lab.ts";
 import { measureCost, type Cost } from "./large-database/meter.ts";
 
 /**
  * `npm run trial -- large-database [--small MB] [--large MB] [--tables COUNT] [--folder PATH]`: re-clone, safety copy and restore with the
  * scripts of nodes, on real MariaDB and without the lab. The small size is measured in four tables and in many. It needs root, and four
  * times the large size on disk. Streams go through a pipe instead of the bot, and backups to a folder.
+ *
+ * With `--partitions COUNT`, it instead tries that many partitions beside the tables, all nearly empty: re-clone, comparison, two nightly
+ * backups, and the restore of all databases. With `--lab` too, it runs `/repair standby` and `/backup test` on them in the lab.
  */
 const { values } = parseArgs({
   options: {
     small: { type: "string", default: "500" },
     large: { type: "string", default: "5000" },
     tables: { type: "string", default: "2000" },
+    partitions: { type: "string" },
+    lab: { type: "boolean", default: false },
     folder: { type: "string", default: "/var/tmp" },
   },
 });
@@ -54,16 +68,18 @@ async function reclone(pair: Pair, site: SiteOnPair): Promise<void> {
   await pair.start(2);
 }
 
+const copyDatabases = `python3 ${backupTools}/copy_databases.py ${backupSettings("databases")}`;
+
 async function backUp(pair: Pair, site: SiteOnPair): Promise<void> {
   const access = { repository: join(pair.root, "repository"), password: "trial", accessKey: "", secretKey: "" };
   const node = { cluster: "trial", node: "db1", state: pair.root, data: pair.data(1), peer: null, peerAccess: "" };
   writeFileSync(site.settings, JSON.stringify({ ...access, ...node, supervised: false }));
   await site.run(`RESTIC_PASSWORD=trial restic init --no-cache --repo ${access.repository}`);
-  await site.run(`python3 ${backupTools}/copy_databases.py ${backupSettings("databases")}`);
+  await site.run(copyDatabases);
 }
 
-const temporaryServer = (running: boolean) =>
-  desiredItem(restoredDatabases, { moment: "latest", id: "trial", running });
+const temporaryServer = (running: boolean, moment: "latest" | "counted" = "latest") =>
+  desiredItem(restoredDatabases, { moment, id: "trial", running });
 
 /** As `/site restore` does it. */
 async function restore(site: SiteOnPair, database: string): Promise<void> {
@@ -105,6 +121,35 @@ async function measureShape(shape: Shape): Promise<Map<string, Cost>> {
   return costs;
 }
 
+async function measureManyTables(counts: TableCounts): Promise<void> {
+  await using cleanup = new AsyncDisposableStack();
+  const pair = await startPair(["--innodb-buffer-pool-size=256M", "--innodb-log-file-size=96M"]);
+  cleanup.defer(() => pair.remove());
+  const site = addSite(pair);
+  const measure = async (name: string, work: () => Promise<unknown>) =>
+    console.log(JSON.stringify({ name, ...counts, ...(await measureCost(`${pair.data(1)}.restored/own.pid`, work)) }));
+  const statements = listManyTables(counts);
+  await pair.kill(2);
+  pair.sql(1, `USE site_shop; SET sql_log_bin = 0; ${statements.join("\n")}`);
+
+  await measure("re-clone", () => reclone(pair, site));
+  await measure("comparison", async () => assert.equal((await comparePair(pair)).identical, statements.length));
+  await pair.kill(2);
+  rmSync(pair.data(2), { recursive: true });
+  await measure("check of keys", () => site.run(tableRisks.script));
+
+  await measure("backup", () => backUp(pair, site));
+  pair.sql(1, "INSERT INTO site_shop.t0 VALUES (2)");
+  await measure("incremental backup", () => site.run(copyDatabases));
+  cleanup.defer(() => site.apply(temporaryServer(false)));
+  await measure("temporary server", () => site.apply(temporaryServer(true, "counted")));
+  const { tables, differences } = pair.read(1, restoredPoint) ?? {};
+  assert.deepEqual({ tables, differences }, { tables: statements.length, differences: [] });
+  await measure("load", () => site.apply(desiredItem(loadedDatabases, { id: "trial", accounts: "%", loaded: true })));
+  const report = loadReport.parse(await site.run(loadReport.script));
+  assert.ok(report?.databases.every(({ isEqual }) => isEqual));
+}
+
 function compareCosts(title: string, cost: Cost, base: Cost): void {
   const wall = cost.seconds / base.seconds;
   const cpu = cost.cpuSeconds / base.cpuSeconds;
@@ -114,9 +159,7 @@ function compareCosts(title: string, cost: Cost, base: Cost): void {
   if (!isMet) process.exitCode = 1;
 }
 
-const folder = mkdtempSync(join(values.folder, "nonet-large-"));
-process.env["TMPDIR"] = folder;
-try {
+async function compareShapes(): Promise<void> {
   const small = { megabytes: Number(values.small), tables: 4 };
   const base = await measureShape(small);
   for (const shape of [
@@ -126,6 +169,16 @@ try {
     for (const [name, cost] of await measureShape(shape))
       compareCosts(`${name} of ${shape.megabytes} MB in ${shape.tables} tables`, cost, base.get(name) ?? cost);
   }
-} finally {
-  rmSync(folder, { recursive: true });
+}
+
+const counts = { tables: Number(values.tables), partitions: Number(values.partitions ?? 0) };
+if (values.lab) await tryInLab(counts);
+else {
+  const folder = mkdtempSync(join(values.folder, "nonet-large-"));
+  process.env["TMPDIR"] = folder;
+  try {
+    await (values.partitions === undefined ? compareShapes() : measureManyTables(counts));
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }

@@ -137,10 +137,10 @@ function checkRowCounts(trial: Trial): Promise<ComparedRows> {
   });
 }
 
-function compareRows({ until, rows, differences }: RestoredPoint): ComparedRows {
+function compareRows({ until, tables, differences }: RestoredPoint): ComparedRows {
   const byDatabase = Map.groupBy(differences ?? [], ({ table }) => table.split(".", 1).join(""));
-  const descriptions = [...byDatabase].map(([database, tables]) => [database, describeRowDifferences(tables)] as const);
-  return { until, tables: Object.keys(rows).length, differences: Object.fromEntries(descriptions) };
+  const descriptions = [...byDatabase].map(([database, own]) => [database, describeRowDifferences(own)] as const);
+  return { until, tables, differences: Object.fromEntries(descriptions) };
 }
 
 function describeRowDifferences(tables: NonNullable<RestoredPoint["differences"]>): string {

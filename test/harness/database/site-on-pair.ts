@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { DesiredItem } from "../../../src/core/cluster/operation.ts";
-import { backupSettings, backupTools } from "../../../src/features/backups/ops/backup-files.ts";
+import { backupSettings, backupState, backupTools } from "../../../src/features/backups/ops/backup-files.ts";
 import { exactDumpFolder } from "../../../src/features/hosting/sites/ops/exact-dump.ts";
 import { locateSiteProgram, siteCopies } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import type { Pair } from "./mariadb-pair.ts";
@@ -34,7 +34,7 @@ export function addSite(pair: Pair) {
   /** @throws Error with `stderr` */
   async function run(script: string, index = 1): Promise<string> {
     const here = pair
-      .relocate(index, script)
+      .relocate(index, script.replaceAll(backupState, pair.root))
       .replaceAll(backupTools, installedBackupPrograms)
       .replaceAll(backupSettings("databases"), settings)
       .replaceAll(exactDumpFolder, join(programs, "exact_dump"))

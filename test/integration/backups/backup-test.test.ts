@@ -57,7 +57,7 @@ test("tables with other rows than noted at the backup make it fail", async () =>
   const tables = ["posts", "users", "terms", "links", "meta"];
   const differences = tables.map((table) => ({ table: `site_blog_20261222041530.${table}`, noted: 7, found: null }));
   differences.push({ table: "site.nonet_status", noted: 2, found: null });
-  const point = { id: "x", moment: "counted", until: 1_800_000_000, copied: 1_800_000_000, rows: {}, differences };
+  const point = { id: "x", moment: "counted", until: 1_800_000_000, copied: 1_800_000_000, tables: 6, differences };
   harness.script().facts = { "restored point": point };
   const { result } = await harness.type("/backup test demo");
   expect(result.ok).toBe(false);

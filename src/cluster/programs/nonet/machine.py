@@ -2,6 +2,7 @@
 
 import os
 import re
+import resource
 import socket
 import subprocess
 
@@ -28,6 +29,19 @@ def read_stat(process: str) -> list[str]:
 
 def measure_free_memory() -> int:
     return 1024 * read_counters("/proc/meminfo")["MemAvailable"]
+
+
+def raise_open_files_limit() -> int:
+    """Lets this process and its children open as many files as possible, and returns how many. Services and SSH sessions begin with 1,024."""
+    # The default of the kernel's fs.nr_open.
+    limit = 1 << 20
+    try:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
+    except ValueError:
+        # Only root outside a container may raise the hard limit.
+        limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
+    return limit
 
 
 def notify_systemd(message: str) -> None:

@@ -40,9 +40,9 @@ export const RestoredPoint = z.object({
   position: z.string().optional(),
   /** Time of the backup that the restore started from. */
   copied: z.int(),
-  /** Row counts recorded with that backup, by table names such as `site_shop.orders`. */
-  rows: z.record(z.string(), z.int()),
-  /** Tables whose row count differs from the recorded one; `null` unless the target was `counted`. */
+  /** The number of tables whose rows were counted for that backup. Points in stored runs may lack it. */
+  tables: z.int().default(0),
+  /** Tables such as `site_shop.orders` whose row count differs from the recorded one; `null` unless the target was `counted`. */
   differences: z
     .array(z.object({ table: z.string(), noted: z.int(), found: z.int().nullable() }).readonly())
     .readonly()

@@ -12,7 +12,7 @@ from database_pair import COUNT, DatabasePair
 from nonet.event_states import EventStates, collect_states, encode_states, read_events
 from nonet.files import read_json, write_json
 from nonet.mariadb import TABLE_ACCESS_DENIED, DatabaseError
-from nonet.mariadb_backup import list_copy_words
+from nonet.mariadb_backup import open_copy_command
 from repository import Repository, run_job, start_job
 
 # A copy of all is made on the seventh night, which may begin half an hour earlier than the first.
@@ -99,8 +99,9 @@ def copy(repository):
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(f"{folder}/notes")
     try:
-        command = list_copy_words(folder, f"--extra-lsndir={folder}/notes", *([f"--incremental-lsn={base['lsn']}"] if base else []))
-        stored = repository.store_output("copy.xbstream", command, {"job": "copies"})
+        options = [f"--extra-lsndir={folder}/notes", *([f"--incremental-lsn={base['lsn']}"] if base else [])]
+        with open_copy_command(folder, *options) as command:
+            stored = repository.store_output("copy.xbstream", command, {"job": "copies"})
         lsn, position = read_notes(f"{folder}/notes")
     finally:
         shutil.rmtree(folder)

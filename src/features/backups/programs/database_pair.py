@@ -12,7 +12,10 @@ STATUS = "SELECT variable_value FROM information_schema.global_status WHERE vari
 
 
 # Tables that change their columns meanwhile are left out, and so are those of engines that know no transactions.
+# The savepoint frees each table again: a transaction searches all its locks for each new one, and they would hold up migrations.
 COUNT = f"""BEGIN NOT ATOMIC
+  IF NOT @@in_transaction THEN START TRANSACTION; END IF;
+  SAVEPOINT unlocked;
   FOR found IN (SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'BASE TABLE'
       AND table_schema NOT IN {SYSTEM_DATABASES}
       AND engine IN (SELECT engine FROM information_schema.engines WHERE transactions = 'YES')) DO
@@ -21,6 +24,7 @@ COUNT = f"""BEGIN NOT ATOMIC
       EXECUTE IMMEDIATE CONCAT('SELECT ', QUOTE(CONCAT(found.table_schema, '.', found.table_name)), ', COUNT(*) FROM `',
         REPLACE(found.table_schema, '`', '``'), '`.`', REPLACE(found.table_name, '`', '``'), '`');
     END;
+    ROLLBACK TO SAVEPOINT unlocked;
   END FOR;
 END//
 """

@@ -10,6 +10,7 @@ import time
 
 from nonet.files import read_json, write_json
 from nonet.mariadb import DatabaseError
+from nonet.mariadb_backup import summarize_errors
 from nonet.progress import STREAM_STEP, describe_stall, kill_on_stall
 
 
@@ -99,6 +100,11 @@ def explain(text):
     return [*known, *away, *lines[-1:], "It ended without a word."][0]
 
 
+def describe_failure(program: str, output: str) -> str:
+    """For a program that writes to restic, or reads from it."""
+    return f"{program} failed: {summarize_errors(output)}"
+
+
 def explain_delay(text):
     """restic tries again for a long time, and says why."""
     return explain(text) if text.strip() else "The object storage does not answer in time."
@@ -177,18 +183,19 @@ class Repository:
             with kill_on_stall(restic, self.settings.get("patience", 19 * 3600), STREAM_STEP):
                 done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=source, stderr=said, check=False)
                 # restic takes the end of its input for success, so it gets to see none.
-                if done.returncode != 0:
+                is_interrupted = done.returncode != 0 and restic.poll() is None
+                if is_interrupted:
                     restic.send_signal(signal.SIGINT)
                 os.close(source)
                 summary, problem = restic.communicate()
             # When restic ends first, the program fails as well, for want of a reader.
             if restic.returncode == -signal.SIGKILL:
                 raise BackupError(explain_delay(problem), problem)
-            if restic.returncode != 0 and "Fatal" in problem:
+            if restic.returncode != 0 and "Fatal" in problem and not (is_interrupted and "context canceled" in problem):
                 raise BackupError(explain(problem), problem)
             if done.returncode != 0:
                 said.seek(0)
-                raise BackupError(f"{command[0]} failed: {explain(said.read().decode(errors='replace'))}")
+                raise BackupError(describe_failure(command[0], said.read().decode(errors="replace")))
         return self.find_stored(summary)
 
     def unpack(self, snapshot, name, command):
@@ -201,6 +208,9 @@ class Repository:
             if restic.returncode != 0 or done.returncode != 0:
                 said.seek(0)
                 problem = said.read().decode(errors="replace") + (f"\n{describe_stall()}" if stalled.is_set() else "")
+                # When the program ends first, restic fails as well, for want of a reader.
+                if restic.returncode in (0, -signal.SIGPIPE) or "broken pipe" in problem:
+                    raise BackupError(describe_failure(command[0], done.stderr))
                 raise BackupError(explain(problem or done.stderr))
 
     def words_to_store(self, tags):

@@ -185,7 +185,7 @@ def restore(repository, server, moment, run):
             "until": choice.until,
             "position": format_position(choice.copy.position | brought),
             "copied": choice.copy.at,
-            "rows": record["rows"],
+            "tables": len(record["rows"]),
             "differences": differences,
         }
     )

@@ -21,6 +21,8 @@ from restored_events import RestoredEvents
 RELAY_LOG = "restored-relay"
 NOBODY = 4294967295
 UNIT = "nonet-restored-databases"
+# As mariadb.service has. A table of MyISAM or Aria needs two for each of its partitions at once.
+OPEN_FILES = 32768
 # Where the message of a replica that has stopped names the database. Each of a site has such a simple name.
 FAILED_DATABASE = re.compile(r"(?:event on table |Default database: ')([a-z][a-z0-9_]*)[.']")
 # Errors of the machine, not of one database: full disk, full table, no memory, shutdown, lost lock, unreadable log.
@@ -77,7 +79,7 @@ class RestoredServer:
         target = self.folder if is_first else self.make_folder("changes")
         repository.unpack(snapshot, "copy.xbstream", ["mbstream", "-x", "-C", target])
         if problem := prepare_copy(self.folder, None if is_first else target):
-            raise BackupError(f"A copy of the databases cannot be used: {problem.splitlines()[-1]}")
+            raise BackupError(f"A copy of the databases cannot be used: {problem}")
         if not is_first:
             shutil.rmtree(target)
 
@@ -110,6 +112,7 @@ class RestoredServer:
             f"--relay-log={RELAY_LOG}",
             f"--relay-log-index={RELAY_LOG}.index",
             "--max-allowed-packet=1G",
+            f"--open-files-limit={OPEN_FILES}",
             "--innodb-buffer-pool-size=128M",
             # The copy names the large one of its source.
             "--innodb-log-file-size=96M",
@@ -123,7 +126,7 @@ class RestoredServer:
         if self.is_unit:
             # It goes on without the connection over which it was started, and is the first to go where memory is short.
             unit = ["systemd-run", "--wait", "--collect", "--quiet", f"--unit={UNIT}", "--property=OOMScoreAdjust=1000"]
-            command = [*unit, *command]
+            command = [*unit, f"--property=LimitNOFILE={OPEN_FILES}", *command]
         nothing = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
         server = subprocess.Popen(command, start_new_session=True, **nothing)
         while not self.answers():

@@ -84,8 +84,7 @@ describe.runIf(hasDatabasePrograms)("databases come back", { timeout: 300_000 },
     expect(await restored(2, content)).toBe("a\nb");
     expect(await point(2)).toMatchObject({ until: later, copied: Number((await records())[1]?.["at"]) });
     await restore(2, { moment: "counted", id: "run-3" });
-    const rows = { "site_blog.posts": 2, "site_shop.orders": 0 };
-    expect(await point(2)).toMatchObject({ rows, differences: [] });
+    expect(await point(2)).toMatchObject({ tables: 2, differences: [] });
     await restore(2, { moment: "latest", id: "run-4" });
     expect(await point(2)).toMatchObject({ position: pair.sql(1, "SELECT @@gtid_binlog_pos") });
     expect(await restored(2, "SHOW TABLES FROM site_blog; SHOW DATABASES LIKE 'site%'")).toBe(

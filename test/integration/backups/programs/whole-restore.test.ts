@@ -51,7 +51,7 @@ describe.runIf(hasDatabasePrograms && canStore && canServe)("a whole restore", (
     mkdirSync(storage.folder);
 
     await backups.restore(1, { moment: "counted", id: "run-counted" });
-    expect(await backups.point(1)).toMatchObject({ rows: { "site_blog.posts": 1 }, differences: [] });
+    expect(await backups.point(1)).toMatchObject({ tables: 1, differences: [] });
     await backups.restore(1, { moment: "latest", id: "run-latest" });
     const withoutRoom = `import shutil, sys, types, load_databases
 shutil.disk_usage = lambda _: types.SimpleNamespace(free=1000)

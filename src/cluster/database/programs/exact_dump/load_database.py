@@ -25,7 +25,8 @@ class DumpReader:
 
     def __init__(self, source: IO[bytes]) -> None:
         self.source = source
-        self.pending = b""
+        # Taking from its beginning copies nothing, however many small tables a chunk has.
+        self.pending = bytearray()
         self.mark = b""
 
     def begin_dump(self) -> bool:
@@ -45,13 +46,13 @@ class DumpReader:
         """Passes statements on, and returns what the next line of the manifest says."""
         while (start := self.pending.find(self.mark)) < 0:
             # The end may be the beginning of a mark.
-            write(self.pending[: -len(self.mark)])
+            write(bytes(self.pending[: -len(self.mark)]))
             chunk = self.source.read(CHUNK_BYTES)
             if chunk == b"":
                 raise DatabaseError(CUT_OFF)
             self.pending = self.pending[-len(self.mark) :] + chunk
-        write(self.pending[:start])
-        self.pending = self.pending[start + len(self.mark) :]
+        write(bytes(self.pending[:start]))
+        del self.pending[: start + len(self.mark)]
         line = self.read_line()
         if not line.endswith(b"\n"):
             raise DatabaseError(CUT_OFF)
@@ -60,8 +61,9 @@ class DumpReader:
     def read_line(self) -> bytes:
         while b"\n" not in self.pending and (chunk := self.source.read(CHUNK_BYTES)) != b"":
             self.pending += chunk
-        line, end, self.pending = self.pending.partition(b"\n")
-        return line + end
+        line = bytes(self.pending[: self.pending.find(b"\n") + 1 or None])
+        del self.pending[: len(line)]
+        return line
 
 
 class DatabaseLoad:
