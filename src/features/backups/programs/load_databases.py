@@ -20,7 +20,9 @@ from nonet.files import read_json, write_json
 from nonet.mariadb import DatabaseError, Server, reach_socket
 from nonet.sql import SYSTEM_DATABASES, quote_name
 
-EXACT_DUMP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "exact_dump")
+EXACT_DUMP = [sys.executable, "-B", os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "exact_dump")]
+LIST_SEQUENCES = f"""SELECT table_schema, table_name FROM information_schema.tables
+  WHERE table_type = 'SEQUENCE' AND table_schema NOT IN {SYSTEM_DATABASES}"""
 LIST_DATABASES = f"SELECT schema_name FROM information_schema.schemata WHERE schema_name NOT IN {SYSTEM_DATABASES} ORDER BY schema_name"
 
 
@@ -34,8 +36,11 @@ class NamedServer:
         (self.socket,) = self.ask("SELECT @@socket")
 
     def ask(self, sql: str) -> list[str]:
+        return [value for value, in self.ask_rows(sql)]
+
+    def ask_rows(self, sql: str) -> list[list[str]]:
         try:
-            return [value for value, in self.server.ask(sql)]
+            return self.server.ask(sql)
         except DatabaseError as error:
             raise LoadError(f"{self.title} does not answer: {error}") from None
 
@@ -51,11 +56,10 @@ def find_last_line(text: str) -> str:
     return text.strip().rpartition("\n")[2]
 
 
-def copy_database(source: NamedServer, target: NamedServer, name: str, accounts: str) -> tuple[bool, str]:
+def copy_database(source: NamedServer, target: NamedServer, name: str, accounts: str, views_file: str) -> tuple[bool, str]:
     """Whether the database is equal to its source afterwards, and what there is to say about it."""
-    program = [sys.executable, "-B", EXACT_DUMP]
-    dump = [*program, "dump", "--from-backup", "--socket", source.socket, "--definer-host", accounts, "--", name]
-    load = [*program, "load", "--socket", target.socket, "--", name]
+    dump = [*EXACT_DUMP, "dump", "--from-backup", "--socket", source.socket, "--definer-host", accounts, "--", name]
+    load = [*EXACT_DUMP, "load", "--socket", target.socket, "--waiting-views", views_file, "--", name]
     with tempfile.TemporaryFile() as dump_errors:
         with subprocess.Popen(dump, stdout=subprocess.PIPE, stderr=dump_errors) as dumping:
             loaded = subprocess.run(load, stdin=dumping.stdout, capture_output=True, check=False, encoding="utf-8")
@@ -67,6 +71,26 @@ def copy_database(source: NamedServer, target: NamedServer, name: str, accounts:
         return True, loaded.stdout.strip()
     problem = dump_problem if dumping.returncode > 0 else find_last_line(loaded.stderr)
     return False, problem or "The load ended without a message."
+
+
+def reserve_sequences(source: NamedServer, target: NamedServer) -> None:
+    """The default of a column may name a sequence of a database that is loaded later. That load replaces these."""
+    statements = [
+        f"CREATE DATABASE IF NOT EXISTS {quote_name(database)}// CREATE SEQUENCE IF NOT EXISTS {quote_name(database, name)}//"
+        for database, name in source.ask_rows(LIST_SEQUENCES)
+    ]
+    target.ask("\n".join(statements))
+
+
+def finish_views(target: NamedServer, views_file: str) -> dict[str, str]:
+    """Creates the views that read databases which were loaded after their own. Returns what is missing, by database."""
+    with open(views_file, "rb") as views:
+        command = [*EXACT_DUMP, "views", "--socket", target.socket]
+        done = subprocess.run(command, stdin=views, capture_output=True, check=False, encoding="utf-8")
+    if done.returncode != 0:
+        raise LoadError(f"The views that read other databases were not created. {find_last_line(done.stderr)}")
+    notes: dict[str, str] = json.loads(done.stdout)
+    return notes
 
 
 def check_writable(target: NamedServer) -> None:
@@ -90,10 +114,10 @@ def check_room(source: NamedServer, target: NamedServer, folder: str) -> None:
 def clear_database(target: NamedServer, name: str, is_needed: bool) -> None:
     """@param is_needed the cluster was built with it"""
     create = f"CREATE DATABASE {quote_name(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci" if is_needed else ""
-    target.ask(f"DROP DATABASE IF EXISTS {quote_name(name)}// {create}")
+    target.ask(f"SET foreign_key_checks = 0// DROP DATABASE IF EXISTS {quote_name(name)}// {create}")
 
 
-def load_all(folder: str, accounts: str) -> list[dict[str, Any]]:
+def load_all(folder: str, accounts: str, views_file: str) -> list[dict[str, Any]]:
     source = NamedServer("The temporary server", reach_socket(f"{folder}/own.sock"))
     target = NamedServer("The database of this node", Server())
     with open(f"{folder}/nonet-point.json", encoding="utf-8") as file:
@@ -105,10 +129,12 @@ def load_all(folder: str, accounts: str) -> list[dict[str, Any]]:
     check_room(source, target, folder)
     existing = target.ask(LIST_DATABASES)
     runs = (source.identify_run(), target.identify_run())
-    results = []
+    check_writable(target)
+    reserve_sequences(source, target)
+    results: list[dict[str, Any]] = []
     for name in names:
         check_writable(target)
-        is_equal, message = (False, damaged[name]) if name in damaged else copy_database(source, target, name, accounts)
+        is_equal, message = (False, damaged[name]) if name in damaged else copy_database(source, target, name, accounts, views_file)
         if not is_equal:
             # A server that has failed is no fault of this database, and a repetition brings it back.
             if runs != (source.identify_run(), target.identify_run()):
@@ -119,7 +145,9 @@ def load_all(folder: str, accounts: str) -> list[dict[str, Any]]:
         results.append({"name": name, "isEqual": is_equal, "message": message, "unknownEvents": events})
     if not any(result["isEqual"] for result in results):
         raise LoadError(f"No database could be restored. {results[0]['name']}: {results[0]['message']}")
-    return results
+    check_writable(target)
+    notes = finish_views(target, views_file)
+    return [{**result, "message": f"{result['message']} {notes.get(result['name'], '')}".strip()} for result in results]
 
 
 def main(settings_path: str, restore_id: str, accounts: str) -> None:
@@ -131,7 +159,8 @@ def main(settings_path: str, restore_id: str, accounts: str) -> None:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if read_json(path).get("id") == restore_id:
             return
-        databases = load_all(f"{settings['data']}.restored", accounts)
+        with tempfile.NamedTemporaryFile() as views:
+            databases = load_all(f"{settings['data']}.restored", accounts, views.name)
         write_json(path, {"id": restore_id, "at": int(time.time()), "databases": databases})
 
 

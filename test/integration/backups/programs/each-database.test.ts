@@ -32,7 +32,7 @@ describe.runIf(hasDatabasePrograms)("a restore of all databases", { timeout: 600
 
   function dropSites(): void {
     const names = pair.sql(1, "SHOW DATABASES LIKE 'site%'").split("\n").filter(Boolean);
-    for (const name of names) pair.sql(1, `DROP DATABASE ${name}`);
+    for (const name of names) pair.sql(1, `SET foreign_key_checks = 0; DROP DATABASE ${name}`);
   }
   const readStatuses = () => parseStatuses(pair.sql(1, selectStatuses("site_shop")));
 
@@ -75,6 +75,53 @@ describe.runIf(hasDatabasePrograms)("a restore of all databases", { timeout: 600
     expect(pair.sql(2, selectShop)).toBe(shop);
     await expect(load(1, "run-3")).rejects.toThrow("not the active database");
     await pair.failOver(1);
+  });
+
+  test("brings back what reads other databases, in both directions, and loses only a view that cannot be made", async () => {
+    const { run, restore, load, restored } = await openDatabaseBackups(pair);
+    const names = ["site_shop", "site_shop_archive", "site_z"];
+    for (const name of names)
+      pair.sql(
+        1,
+        `CREATE DATABASE ${name}; USE ${name}; CREATE SEQUENCE s START WITH 50 INCREMENT BY 1 NOCACHE;
+         CREATE TABLE orders (id INT PRIMARY KEY); INSERT INTO orders VALUES (1), (2);
+         CREATE FUNCTION twice(n INT) RETURNS INT DETERMINISTIC RETURN 2 * n`,
+      );
+    const directions = [names.slice(0, 2), names.slice(0, 2).toReversed()];
+    for (const [own, other] of directions)
+      pair.sql(
+        1,
+        `USE ${own}; CREATE VIEW b AS SELECT ${other}.twice(id) AS id FROM ${other}.orders;
+         CREATE VIEW joined AS SELECT ${own}.orders.id FROM orders JOIN ${other}.orders USING (id);
+         CREATE TABLE notes (id INT PRIMARY KEY DEFAULT NEXT VALUE FOR ${other}.s, parent INT REFERENCES ${other}.orders (id));
+         INSERT INTO notes (parent) VALUES (1)`,
+      );
+    for (const [own, other] of directions)
+      pair.sql(1, `USE ${own}; CREATE VIEW c AS SELECT * FROM ${other}.b; CREATE VIEW a AS SELECT * FROM c`);
+    pair.sql(
+      1,
+      "CREATE VIEW site_shop.lost AS SELECT * FROM site_z.orders; CREATE TABLE site_z.t (id INT) ENGINE=MyISAM",
+    );
+    await run(2, "copy_databases.py");
+    dropSites();
+    await restore(1, { moment: "latest", id: "run-1" });
+    await restored(1, "FLUSH TABLES");
+    pair.on(1, "rm /var/lib/mysql.restored/site_z/t.MYD");
+
+    // The second load replaces what the first has left.
+    for (const id of ["run-1", "run-2"]) {
+      const lost = /are equal\. View `lost` is left out, .*'site_z\.orders' doesn't exist \(error 1146\)\.$/;
+      expect(await load(1, id)).toMatchObject([
+        { name: "site_shop", isEqual: true, message: expect.stringMatching(lost) },
+        { name: "site_shop_archive", isEqual: true, message: expect.stringMatching(/are equal\.$/) },
+        { name: "site_z", isEqual: false },
+      ]);
+      for (const [own] of directions) {
+        const select = "SELECT SUM(id) FROM a; SELECT SUM(id) FROM joined; SELECT id FROM notes ORDER BY id";
+        expect(pair.sql(1, `USE ${own}; INSERT INTO notes (parent) VALUES (2); ${select}`)).toBe("6\n3\n50\n51");
+        expect(() => pair.sql(1, `INSERT INTO ${own}.notes VALUES (9, 9)`)).toThrow("foreign key constraint fails");
+      }
+    }
   });
 
   test.runIf(hasCommit(backupRelease))(

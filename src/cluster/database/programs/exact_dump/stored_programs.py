@@ -54,8 +54,11 @@ class ProgramReader:
 
     def read_view(self, name: str) -> Program:
         statement, charset, collation = show_create(self.session, "VIEW", name).rsplit(b"\t", 2)
-        portable = remove_database(replace_definer(statement, self.definer_host), self.database)
-        return Program("view", name, portable, list_settings(b"", charset, collation))
+        statement = replace_definer(statement, self.definer_host)
+        # Where definers are kept, so is the name of the database. It tells tables from those of the same name in other databases.
+        if self.definer_host is None:
+            statement = remove_database(statement, self.database)
+        return Program("view", name, statement, list_settings(b"", charset, collation))
 
     def read_routines(self) -> list[Program]:
         rest = "FROM information_schema.routines WHERE routine_schema = DATABASE()"

@@ -167,6 +167,24 @@ describe.runIf(["php", "mariadbd", "python3"].every(present))("a dump that Nonet
     expect(askAsRoot(`SELECT COUNT(*) > ${querySite("SELECT COUNT(*) FROM a")} FROM ${source}.a`)).toBe("1");
   });
 
+  test("loses only the views whose other database is gone, and names them", () => {
+    askAsRoot("CREATE DATABASE site_shop_archive; CREATE TABLE site_shop_archive.old (n INT) SELECT 1 AS n");
+    makeSource(`CREATE TABLE t (n INT) SELECT 2 AS n; CREATE VIEW own AS SELECT n FROM t;
+      CREATE VIEW joined AS SELECT n FROM t UNION SELECT n FROM site_shop_archive.old; CREATE VIEW above AS SELECT n FROM joined;
+      CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET @n = 1`);
+    const dump = runProgram(["dump", source]).output;
+    expect(runProgram(["load", "site_shop_loaded"], dump).output).toContain(equal);
+    expect(runAsSite("site_shop_loaded", "SELECT SUM(n) FROM above")).toBe("3");
+
+    askAsRoot("DROP DATABASE site_shop_archive");
+    const lost = /exceptions\. View `joined` is left out, .*site_shop_archive\.old.* View `above` is left out, /;
+    expect(runProgram(["load", "site_shop_loaded"], dump)).toMatchObject({
+      code: 0,
+      output: expect.stringMatching(lost),
+    });
+    expect(runAsSite("site_shop_loaded", "SHOW TABLES; SELECT n FROM own")).toBe("own\nt\n2");
+  });
+
   test("names what cannot come back", () => {
     makeSource(`CREATE TABLE gone (n INT); CREATE VIEW broken AS SELECT n FROM gone; DROP TABLE gone;
       CREATE TABLE merged (n INT) ENGINE=MERGE UNION=(gone);
