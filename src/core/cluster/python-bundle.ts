@@ -11,11 +11,15 @@ const sharedFolder = "cluster/programs";
 
 const getFolder = (file: string): string => file.replace(/\/[^/]*$/, "");
 
-/** Where a program's imports are looked up: beside it, in the `programs` folder that it is in, and in the library. */
+/** It has `exact_dump`, whose modules read and write the definitions in a database. */
+const databaseFolder = "cluster/database/programs";
+
+/** Where a program's imports are looked up: beside it, in the `programs` folder that it is in, and in those two. */
 const listImportFolders = (file: string): string[] => [
   getFolder(file),
   getFolder(file).replace(/(?<=\/programs)\/.*/, ""),
   sharedFolder,
+  databaseFolder,
 ];
 
 /** Most programs share their modules, and all are bundled at each start. So each text is searched and quoted once. */

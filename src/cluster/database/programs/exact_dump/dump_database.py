@@ -21,6 +21,7 @@ from .manifest import (
     read_database_options,
     read_version,
 )
+from .program_sql import render_program
 from .sql_text import names_database
 from .stored_programs import Program, ProgramReader, read_last_runs
 from .table_checksums import Checksums
@@ -34,7 +35,6 @@ SET foreign_key_checks = 0, auto_increment_increment = 1, auto_increment_offset 
 /*M!100202 SET check_constraint_checks = 0 */;
 /*M!101100 SET explicit_defaults_for_timestamp = 1, system_versioning_insert_history = 1 */;
 """
-CHARSETS_WITH_SIGNS_IN_LETTERS = {"big5", "cp932", "gbk", "sjis"}
 BROKEN_MERGE_TABLE = "Unable to open underlying table"
 
 
@@ -52,16 +52,6 @@ class DumpOptions:
 def dump_database(server: Server, database: str, options: DumpOptions, output: IO[bytes]) -> None:
     with closing(open_session(server, database)) as session:
         DatabaseDump(session, database, options, output).run()
-
-
-def may_confuse_clients(program: Program) -> bool:
-    """Whether a client may find the end of the statement elsewhere than the server does, or change its text."""
-    if b"\0" in program.statement:
-        return True
-    if program.settings["character_set_client"] in CHARSETS_WITH_SIGNS_IN_LETTERS:
-        return not program.statement.isascii()
-    modes = program.settings["sql_mode"].split(",")
-    return b"\\" in program.statement and ("NO_BACKSLASH_ESCAPES" in modes or "ANSI_QUOTES" in modes)
 
 
 class DatabaseDump:
@@ -197,22 +187,7 @@ class DatabaseDump:
     def print_program(self, program: Program) -> None:
         _, collation, _ = self.database_options
         # A single table may be loaded into a database of any collation.
-        needs_collation = program.database_collation not in (None, collation if self.is_whole else None)
-        if needs_collation:
-            self.print("SET @nonet_collation = CONCAT('ALTER DATABASE COLLATE ', @@collation_database);\n")
-            self.print(f"ALTER DATABASE COLLATE {program.database_collation};\n")
-        if program.kind in ("function", "procedure", "event"):
-            self.print(f"DROP {program.kind.upper()} IF EXISTS {quote_name(program.name)};\n")
-        settings = ", ".join(f"{name} = {quote_text(value)}" for name, value in program.settings.items())
-        self.print(f"SET {settings};\n")
-        if may_confuse_clients(program):
-            self.print(f"EXECUTE IMMEDIATE {quote_bytes(program.statement)};\n")
-        else:
-            # It may end with a comment.
-            self.output.write(b"DELIMITER ;;\n%s\n;;\nDELIMITER ;\n" % program.statement)
-        self.print("SET NAMES utf8mb4, sql_mode = '';\n")
-        if needs_collation:
-            self.print("EXECUTE IMMEDIATE @nonet_collation;\n")
+        self.output.write(render_program(program, collation if self.is_whole else None))
 
     def hide(self, statement: bytes) -> bytes:
         hidden = self.options.hidden

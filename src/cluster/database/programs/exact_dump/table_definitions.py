@@ -47,9 +47,9 @@ class Table:
         return (named["ROW START"].name, named["ROW END"].name)
 
 
-def open_session(server: Server, database: str | None) -> Session:
+def open_session(server: Server, database: str | None, *options: str) -> Session:
     """Its values come as the bytes that the server has, whatever the settings of that."""
-    session = Session(server, "--raw", *([] if database is None else [f"--database={database}"]))
+    session = Session(server, "--raw", *options, *([] if database is None else [f"--database={database}"]))
     session.query("""SET character_set_results = binary, sql_mode = '', time_zone = '+00:00',
       sql_quote_show_create = 1, net_write_timeout = 86400, wait_timeout = 86400""")
     return session
