@@ -2,6 +2,7 @@ import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { exactDumpFolder } from "../ops/exact-dump.ts";
 import { locateSiteProgram, sitePrograms } from "../ops/site-folders.ts";
+import { switchDatabaseFolder } from "../ops/switch-database.ts";
 import { sessionSettings } from "../../../../cluster/database/ops/session-settings.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
@@ -16,6 +17,11 @@ export const exactDumpItems: readonly DesiredItem[] = [
 /** All programs with which a web server builds, imports and runs sites. */
 export const siteProgramItems: readonly DesiredItem[] = [
   ...exactDumpItems,
+  directoryItem(switchDatabaseFolder),
+  fileItem(
+    `${switchDatabaseFolder}/__main__.py`,
+    readNodeProgram("features/hosting/sites/programs/switch_database/__main__.py"),
+  ),
   fileItem(`${toolsFolder}/session_settings.sql`, sessionSettings),
   fileItem(`${toolsFolder}/watch_progress.py`, readNodeProgram("cluster/machine/programs/watch_progress.py")),
   ...sitePrograms.map(({ file, source }) =>

@@ -1,0 +1,168 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { onTestFinished } from "vitest";
+import type { Index } from "../../../../harness/database/mariadb-pair.ts";
+import { installedPrograms } from "../../../../harness/nodes/installed-programs.ts";
+import { startReplicatingPair, type ReplicatingPair } from "../../../backups/programs/database-backups.ts";
+import { readContents, type Contents } from "../../../backups/round-trip/read-contents.ts";
+import { createClient } from "../../../backups/round-trip/sql.ts";
+
+export const live = "site_shop";
+export const copyAccount = "site_shop_copy";
+/** The database of a version. */
+export const version = (number: number): string => `site_shop_nonet_${number}`;
+
+/** All that a database can grant but EVENT. */
+export const copyPrivileges =
+  "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, LOCK TABLES, EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, TRIGGER, DELETE HISTORY";
+
+/** Two servers with the two accounts of the site `shop`. */
+export async function startServers(): Promise<ReplicatingPair> {
+  const pair = await startReplicatingPair();
+  for (const index of [1, 2] as const)
+    pair.sql(
+      index,
+      `SET GLOBAL log_bin_trust_function_creators = ON, GLOBAL max_allowed_packet = 64 * 1024 * 1024,
+         GLOBAL innodb_flush_log_at_trx_commit = 0, GLOBAL sync_binlog = 0`,
+    );
+  const grants = [
+    ["ALL", String.raw`site\_shop`, live],
+    ["ALL", String.raw`site\_shop\_%`, live],
+    ["SELECT", String.raw`site\_shop\_%`, copyAccount],
+    [copyPrivileges, String.raw`site\_shop\_nonet\_%`, copyAccount],
+  ];
+  for (const user of [live, copyAccount]) pair.sql(1, `CREATE USER ${user}@'127.0.%' IDENTIFIED BY 'secret-${user}'`);
+  for (const [rights, pattern, user] of grants) pair.sql(1, `GRANT ${rights} ON \`${pattern}\`.* TO ${user}@'127.0.%'`);
+  return pair;
+}
+
+export interface SwitchOptions {
+  readonly table?: string | undefined;
+  /** Python that runs before the program, and may change its modules. */
+  readonly before?: string;
+}
+
+export type Shop = ReturnType<typeof openShop>;
+
+/** The site with an empty live database. Its databases are dropped when the test ends. */
+export function openShop(pair: ReplicatingPair) {
+  const folder = mkdtempSync(join(pair.root, "shop-"));
+  let active: Index = 1;
+  const asRoot = (index: Index) => createClient(["--user=root", `--socket=${join(pair.root, `${index}.sock`)}`]);
+  const findOwner = (database: string) => (database.startsWith("site_shop_nonet_") ? copyAccount : live);
+  const logIn = (user: string) => [
+    `--host=${pair.address(active)}`,
+    `--port=${pair.port}`,
+    `--user=${user}`,
+    `--password=secret-${user}`,
+  ];
+  const listDatabases = () => pair.sql(active, "SHOW DATABASES LIKE 'site%'").split("\n").filter(Boolean);
+
+  function locateState(database: string): string {
+    mkdirSync(join(folder, database), { recursive: true });
+    return join(folder, database);
+  }
+
+  async function runPython(words: readonly string[], more: NodeJS.ProcessEnv = {}, input: Buffer | string = "") {
+    const env = {
+      ...process.env,
+      HOME: folder,
+      MYSQL_TCP_PORT: String(pair.port),
+      DB_HOST: pair.address(active),
+      DB_USERNAME: live,
+      DB_PASSWORD: `secret-${live}`,
+      COPY_DB_USERNAME: copyAccount,
+      COPY_DB_PASSWORD: `secret-${copyAccount}`,
+      ...more,
+    };
+    const python = spawn("python3", ["-B", ...words], { env });
+    python.stdin.end(input);
+    const [chunks, problem, [code]] = await Promise.all([
+      Array.fromAsync<Buffer>(python.stdout),
+      text(python.stderr),
+      once(python, "exit"),
+    ]);
+    return { code: code as number | null, output: Buffer.concat(chunks), problem };
+  }
+
+  /** Runs statements as the account that owns a database, which is created if it is missing. */
+  function write(database: string, statements: readonly string[]): void {
+    const start = [`CREATE DATABASE IF NOT EXISTS ${database}`, `USE ${database}`];
+    createClient(logIn(findOwner(database)))([...start, ...statements]);
+  }
+
+  /** @throws Error if the replication has stopped */
+  function waitForStandby(): void {
+    const standby = active === 1 ? 2 : 1;
+    const wait = `SELECT MASTER_GTID_WAIT('${pair.sql(active, "SELECT @@gtid_binlog_pos")}', 1)`;
+    while (pair.sql(standby, wait) !== "0") {
+      const [[status] = []] = asRoot(standby)(["SHOW SLAVE STATUS"]);
+      if (status?.["Slave_SQL_Running"] !== "Yes") throw new Error(`The standby stopped: ${status?.["Last_Error"]}`);
+    }
+  }
+
+  async function failOver(): Promise<void> {
+    active = active === 1 ? 2 : 1;
+    await pair.failOver(active);
+  }
+
+  function dropDatabases(): void {
+    const drops = listDatabases().map((name) => `DROP DATABASE ${name};`);
+    pair.sql(active, `SET foreign_key_checks = 0; ${drops.join("")}`);
+  }
+
+  write(live, []);
+  onTestFinished(async () => {
+    dropDatabases();
+    waitForStandby();
+    if (active === 2) await failOver();
+  });
+
+  return {
+    logIn,
+    listDatabases,
+    locateState,
+    write,
+    waitForStandby,
+    failOver,
+    /** Runs statements as root. */
+    sql: (statements: string): string => pair.sql(active, statements),
+
+    /** All about a database, with one word for its name and for that of its owner. */
+    read(database: string, index: Index = active): Contents {
+      const contents = [...readContents(asRoot(index), database, "no owner")];
+      const owner = new RegExp(`${findOwner(database).replace(database, "DATABASE")}(?=[\`"]?@)`, "g");
+      return new Map(contents.map(([key, value]) => [key, value.replaceAll(owner, "OWNER")]));
+    },
+
+    /** Loads a dump of the live database into a version, as a restore does. */
+    async copyLive(database: string, table?: string): Promise<void> {
+      const program = join(installedPrograms, "exact_dump");
+      const dump = await runPython([program, "dump", ...(table === undefined ? [] : [`--table=${table}`]), live]);
+      const variables = {
+        DB_USERNAME: copyAccount,
+        DB_PASSWORD: `secret-${copyAccount}`,
+        NONET_EVENTS_FILE: join(locateState(database), "events.sql"),
+      };
+      const load = await runPython([program, "load", database], variables, dump.output);
+      if (dump.code !== 0 || load.code !== 0) throw new Error(dump.problem + load.problem);
+    },
+
+    async runSwitch(source: string, kept: string, { table, before = "" }: SwitchOptions = {}) {
+      const program = join(mkdtempSync(join(folder, "program-")), "__main__.py");
+      const installed = readFileSync(join(installedPrograms, "switch_database/__main__.py"), "utf8");
+      writeFileSync(
+        program,
+        installed.replace("# The program itself.\n", () => `${before}\n`),
+      );
+      const databases = ["--live", live, "--source", source, "--kept", kept];
+      const states = ["--source-state", locateState(source), "--kept-state", locateState(kept)];
+      const part = table === undefined ? [] : ["--table", table];
+      const { code, output, problem } = await runPython([program, ...databases, ...states, ...part]);
+      return { code, said: `${output.toString()}${problem}`.trim() };
+    },
+  };
+}
