@@ -30,7 +30,7 @@ async function perLine(store: string, place: StorageLocation): Promise<object> {
   const { engine, state, close } = await openTestEngine([playbook], { location: place });
   const journal = await openJournal(state.store, {
     now: Date.now,
-    scrub: (text) => state.vault.scrub(text),
+    masker: state.vault,
     routesFor: () => [],
     onCommit: () => undefined,
     onError: console.error,

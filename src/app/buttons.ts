@@ -51,7 +51,8 @@ export async function pressButton(
   const { actionRef, notice, run } = await resolveButton(context.engine, id, messageRef);
   const { action } = actionRef;
   if (action === "next") {
-    const line = findSuggestedCommand(actionRef, notice?.next ?? run?.result?.next ?? run?.failure?.next);
+    const suggested = findSuggestedCommand(actionRef, notice?.next ?? run?.result?.next ?? run?.failure?.next);
+    const line = context.engine.unmaskCommand(suggested);
     return submitText(context, await qualifySuggestion(context, line, notice ? notice.runId : run.id), request);
   }
   if (notice !== undefined) {
@@ -118,10 +119,10 @@ const isCardOf = async (
 ): Promise<boolean> => messageId === (channelRef === webChannel ? id : await placements.messageOf(id, channelRef));
 
 /** The command comes from the record of the run or notice: the button only carries its position. */
-function findSuggestedCommand({ hash }: ActionRef, commands: readonly SuggestedCommand[] = []): string {
+function findSuggestedCommand({ hash }: ActionRef, commands: readonly SuggestedCommand[] = []): SuggestedCommand {
   const suggested = commands[Number.parseInt(hash, 16)];
   if (suggested === undefined) throw staleButtonError("This command is no longer suggested.");
-  return suggested.command;
+  return suggested;
 }
 
 /** Only a run of the extension means the extension's command by a name that Nonet has, too. */

@@ -1,3 +1,4 @@
+import { unmask } from "../core/run/masking.ts";
 import type { BotEngine } from "../core/run/bot-engine.ts";
 import type { MonitorStore } from "../core/monitoring/monitoring.ts";
 import { withTimeout } from "../core/util/with-timeout.ts";
@@ -95,6 +96,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     bookings: new BookingReview({ ...context, release }),
     ...createRunStarter(runs, options.playbooks, now),
     ...createRunQueries(store, journal),
+    unmaskCommand: (suggested) => unmask(state.vault, suggested).command,
     decide: responses.decide,
     cancel: async (runId, actor) => {
       // Marked first, so that a run whose approval is given meanwhile goes no further.

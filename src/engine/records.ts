@@ -34,8 +34,7 @@ export async function openRecords(
     await deliverHeldNotices(store, routesFor, now());
     await releaseCalls(store, now());
   };
-  const scrub = (text: string) => vault.scrub(text);
-  const journal = await openJournal(store, { now, scrub, routesFor, onCommit: () => outbox.wake(), onError });
+  const journal = await openJournal(store, { now, masker: vault, routesFor, onCommit: () => outbox.wake(), onError });
   const onFailure: OutboxOptions["onFailure"] = async ({ id, noticeId, ...failure }) => {
     const { channelRef, gone, error } = failure;
     onChatFailure?.(failure);

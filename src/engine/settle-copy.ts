@@ -26,7 +26,7 @@ export async function settleCopy(
   { actor, madeAt, now }: Settlement,
 ): Promise<number> {
   return store.transaction(async (sql) => {
-    const options = { now: () => now, scrub: (text: string) => vault.scrub(text), routesFor: () => [] };
+    const options = { now: () => now, masker: vault, routesFor: () => [] };
     const { transaction, close } = beginJournalTransaction(sql, options);
     await sql.run("delete from outbox where delivered_at is null and kind <> 'card'");
     const open = await sql.all("select id from runs where outcome is null order by created_at");

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { Masker } from "../core/run/masking.ts";
 import type { LoginKeys, Vault } from "../core/run/services.ts";
 import { KnownSecrets, Secret } from "../core/util/secret.ts";
 import type { FencingAccess, KeyPair } from "../core/cluster/secrets.ts";
@@ -7,6 +8,7 @@ import type { MasterKey } from "./key.ts";
 import { hasFullLength, newKeyPair, openLoginKeys } from "./login-keys.ts";
 import { currentName, deployKeyPrefix, hostKeyPrefix, openSecretExchange } from "./secret-exchange.ts";
 import { forgetSite } from "./removed-site.ts";
+import { openSealedTexts } from "./sealed-texts.ts";
 import { openSecretRows, type SecretRows, secret } from "./secret-rows.ts";
 import {
   accountName,
@@ -43,7 +45,7 @@ function schemaOf(stored: string): z.ZodType {
 const bot = "";
 
 /** The vault, with what only the engine needs. */
-export interface OpenVault extends Vault {
+export interface OpenVault extends Vault, Masker {
   /** The public host keys of a cluster's nodes, by name. */
   knownHostKeys(cluster: string): Promise<ReadonlyMap<string, string>>;
   /** What is valid now between the bot and a node; the newest first. */
@@ -54,8 +56,6 @@ export interface OpenVault extends Vault {
   newOneTimeSecret(person: string, create: () => string): Promise<Secret<string> | undefined>;
   /** Returns whether there was one. */
   forgetOneTimeSecret(person: string): Promise<boolean>;
-  /** Replaces every secret that this process has used by dots. */
-  scrub(text: string): string;
   /** Has a secret scrubbed that was not generated here, such as an API token. */
   learn(secret: Secret<string>): void;
   /** Adds this to the secrets of every cluster; kept in memory only. */
@@ -133,6 +133,7 @@ export async function openVault(
     },
     ...openOneTimeSecrets(store, known, rows),
     scrub: (text) => known.scrub(text),
+    ...(await openSealedTexts(store, rows, bot)),
     learn: (value) => known.add(value.reveal()),
     fencing: () => given.fencing,
     configuredFile: (cluster, site = "") => configuredFiles.get(`${cluster}/${site}`) ?? null,

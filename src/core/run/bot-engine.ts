@@ -3,6 +3,7 @@ import type { ApprovalResponse } from "./approval-requirement.ts";
 import type { BreakGlassReviews } from "./approval.ts";
 import type { Audit } from "./audit.ts";
 import type { Lock } from "../cards/run-queue-position.ts";
+import type { SuggestedCommand } from "../command/action.ts";
 import type { ChannelRef } from "../command/channel-ref.ts";
 import type { OneTimeCodes } from "../command/command.ts";
 import type { Mutes } from "../monitoring/monitoring.ts";
@@ -46,6 +47,8 @@ export interface BotEngine {
    * @throws OpsError `no_such_playbook` or `bad_input` when this version no longer supports it.
    */
   repeat(view: RunView, actor: string, isResume: boolean, channelRefs?: readonly ChannelRef[]): Started;
+  /** The line that a command of a stored result or notice runs; the one that it shows is masked. */
+  readonly unmaskCommand: (suggested: SuggestedCommand) => string;
   /** `undefined` for an unknown run. */
   view(runId: string): Promise<RunView | undefined>;
   /** Of all clusters for `null`. */

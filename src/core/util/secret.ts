@@ -1,6 +1,7 @@
 import { z } from "zod";
 
-const hidden = "••••";
+/** Stands in output where a secret was. */
+export const secretMask = "••••";
 
 /** A token or key as a service gives it. Quotes of a word processor or invisible characters could not even be sent. */
 export const Token = z.string().regex(/^[!-~]+$/, {
@@ -27,15 +28,15 @@ export class Secret<T> {
   }
 
   toString(): string {
-    return hidden;
+    return secretMask;
   }
 
   toJSON(): string {
-    return hidden;
+    return secretMask;
   }
 
   [Symbol.for("nodejs.util.inspect.custom")](): string {
-    return hidden;
+    return secretMask;
   }
 }
 
@@ -55,7 +56,7 @@ export function scrub(output: string, secrets: Iterable<string>): string {
   let clean = output;
   // The longest first: one secret may be the beginning of another.
   for (const secret of [...secrets].flatMap(withLines).toSorted((a, b) => b.length - a.length)) {
-    if (secret.length >= minLength) clean = clean.replaceAll(secret, hidden);
+    if (secret.length >= minLength) clean = clean.replaceAll(secret, secretMask);
   }
   return clean;
 }

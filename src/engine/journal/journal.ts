@@ -4,7 +4,7 @@ import { readEvents } from "./events.ts";
 import { readSummary } from "./summaries.ts";
 import { beginJournalTransaction, type JournalTransaction, type JournalTransactionOptions } from "./transaction.ts";
 
-export { LeaseLostError, scrubDeep, type RunLease, type JournalTransaction } from "./transaction.ts";
+export { LeaseLostError, type RunLease, type JournalTransaction } from "./transaction.ts";
 
 /** Called with every event once, in order, after it was committed. */
 type Listener = (event: RunEvent) => void;

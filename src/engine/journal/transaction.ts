@@ -1,4 +1,5 @@
 import type { AuditEntry } from "../../core/run/audit.ts";
+import { mapTexts, maskOutput, type Masker } from "../../core/run/masking.ts";
 import { updateNotice } from "../notices/update-notice.ts";
 import type { RunEventBody } from "../../core/run/run-events.ts";
 import type { ChannelRef } from "../../core/run/notifier.ts";
@@ -55,39 +56,37 @@ export class LeaseLostError extends Error {
 export interface JournalTransactionOptions {
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  readonly scrub: (text: string) => string;
+  readonly masker: Masker;
   readonly routesFor: RoutesFor;
 }
 
 /** Extends a transaction. `close` writes what was collected, and returns the new journal entries. */
 export function beginJournalTransaction(sql: Transaction, options: JournalTransactionOptions) {
-  const { now, routesFor } = options;
-  // Other programs that check the audit write these two in their own way, and so compute other hashes.
-  const scrub = (text: string): string => options.scrub(text).toWellFormed().replaceAll("\u007F", " ");
+  const { now, routesFor, masker } = options;
   const entries: JournalEntry[] = [];
   const auditEntries: AuditEntry[] = [];
   /** Index in `auditEntries`, by journal entry. */
   const auditIndex = new Map<JournalEntry, number>();
   const at = now();
   const context = { at, routesFor };
-  const audit = (entry: AuditEntry): number => auditEntries.push({ ...entry, data: scrubDeep(entry.data, scrub) }) - 1;
   const transaction: JournalTransaction = {
     ...sql,
     append: async (runId, event, lease) => {
       const run = await nextSeq(sql, runId, lease);
-      const entry = { runId, seq: Number(run["last_seq"]), event: scrubDeep(event, scrub), run };
+      const entry = { runId, seq: Number(run["last_seq"]), event: maskEvent(masker, event), run };
       entries.push(entry);
       const about = { runId, cluster: textOrNull(run["cluster"]), actor: String(run["actor"]) };
       const auditEntry = toAuditEntry(entry.event, JSON.stringify(entry.event), about);
-      if (auditEntry !== undefined) auditIndex.set(entry, audit(auditEntry));
+      if (auditEntry !== undefined) auditIndex.set(entry, auditEntries.push(auditEntry) - 1);
       await raiseNoticesFor(sql, entry, context);
     },
-    audit: (entry) => void audit(entry),
+    audit: (entry) =>
+      void auditEntries.push({ ...entry, data: mapTexts(entry.data, (text) => normalize(masker.scrub(text))) }),
     showCard: (runId, channelRef) => subscribeChannel(sql, runId, channelRef, at),
     raiseNotice: (notice, routes) =>
-      raiseNotice(sql, scrubDeep(notice, scrub), routes === undefined ? context : { at, routesFor: () => routes }),
-    updateNotice: (update) => updateNotice(sql, scrubDeep(update, scrub), context),
-    resolveNotice: (key, resolution) => resolveNotice(sql, key, at, resolution && scrubDeep(resolution, scrub)),
+      raiseNotice(sql, maskNotice(masker, notice), routes === undefined ? context : { at, routesFor: () => routes }),
+    updateNotice: (update) => updateNotice(sql, { ...update, notice: maskNotice(masker, update.notice) }, context),
+    resolveNotice: (key, resolution) => resolveNotice(sql, key, at, resolution && maskResolution(masker, resolution)),
   };
   const close = async (): Promise<readonly JournalEntry[]> => {
     const time = new Date(at).toISOString();
@@ -109,6 +108,29 @@ export function beginJournalTransaction(sql: Transaction, options: JournalTransa
   return { transaction, close };
 }
 
+/** Other programs that check the audit write these two in their own way, and so compute other hashes. */
+const normalize = (text: string): string => text.toWellFormed().replaceAll("\u007F", " ");
+
+const mask = <T>(masker: Masker, value: T): T => maskOutput(masker, mapTexts(value, normalize));
+
+function maskEvent(masker: Masker, event: RunEventBody): RunEventBody {
+  // The engine words these itself.
+  if (event.kind === "approval.decided" || event.kind === "approval.refused") return mapTexts(event, normalize);
+  // A replay finds its steps by their names.
+  return { ...mask(masker, event), ...("name" in event && { name: event.name }) };
+}
+
+/** A notice is found again by its key. */
+const maskNotice = <T extends Pick<NoticeInput, "key">>(masker: Masker, notice: T): T => ({
+  ...mask(masker, notice),
+  key: notice.key,
+});
+
+const maskResolution = (masker: Masker, { summary, ...rest }: NoticeResolution): NoticeResolution => ({
+  ...mask(masker, rest),
+  ...(summary && { summary: maskNotice(masker, summary) }),
+});
+
 /** Takes the next `seq` of a run and checks the lease; the row stays locked until the transaction ends. */
 async function nextSeq(sql: Transaction, runId: string, lease: RunLease | undefined): Promise<Row> {
   const row = await sql.get(
@@ -120,18 +142,4 @@ async function nextSeq(sql: Transaction, runId: string, lease: RunLease | undefi
   if (row !== undefined) return row;
   lease?.revoke();
   throw new LeaseLostError(runId);
-}
-
-/** The same data with `scrub` applied to every text in it. */
-export function scrubDeep<T>(value: T, scrub: (text: string) => string): T {
-  // Long lists repeat their texts, and each is searched for every secret.
-  const scrubbed = new Map<string, string>();
-  const scrubOnce = (text: string): string => {
-    const clean = scrubbed.get(text) ?? scrub(text);
-    scrubbed.set(text, clean);
-    return clean;
-  };
-  return JSON.parse(JSON.stringify(value), (_key, part: unknown) =>
-    typeof part === "string" ? scrubOnce(part) : part,
-  );
 }

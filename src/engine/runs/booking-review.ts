@@ -2,13 +2,14 @@ import { formatFullCommand } from "../../core/cards/run-queue-position.ts";
 import { shortId } from "../../core/cards/run-summary.ts";
 import { formatStartTime } from "../../core/command/start-time.ts";
 import type { NoticeInput } from "../../core/monitoring/notice.ts";
+import { unmask } from "../../core/run/masking.ts";
 import { listRealDifferences } from "../../core/run/plan-after-update.ts";
 import type { Plan } from "../../core/run/plan.ts";
 import { isScheduled, type RunView, type StartTime } from "../../core/run/run-events.ts";
 import { summarizeFailure, toFailure } from "../../core/util/errors.ts";
 import { endSentence, nameSome } from "../../core/util/format.ts";
 import { minuteMs } from "../../core/util/time-units.ts";
-import { scrubDeep, type Journal } from "../journal/journal.ts";
+import type { Journal } from "../journal/journal.ts";
 import { settleInput } from "./execute.ts";
 import type { ExecutionOptions } from "./run-lease.ts";
 import { isOfOtherRelease, type Runs } from "./runs.ts";
@@ -67,7 +68,8 @@ export class BookingReview {
     for (const { id, input } of await state.store.all(select, [cluster, release])) {
       const view = await journal.view(String(id));
       if (view?.startTime === undefined || view.approval?.plan == null || !isScheduled(view)) continue;
-      bookings.push({ ...view, input: JSON.parse(String(input)), startTime: view.startTime, plan: view.approval.plan });
+      const plan = unmask(state.vault, view.approval.plan);
+      bookings.push({ ...view, input: JSON.parse(String(input)), startTime: view.startTime, plan });
     }
     return bookings;
   }
@@ -106,8 +108,7 @@ export class BookingReview {
     { playbook: name, input, startTime, plan }: Booking,
     signal: AbortSignal,
   ): Promise<string | null> {
-    const { services, playbooks, state } = this.#options;
-    const scrub = (text: string) => state.vault.scrub(text);
+    const { services, playbooks } = this.#options;
     const playbook = playbooks.find((one) => one.name === name);
     const given = playbook?.input.safeParse(input).data;
     if (playbook?.plan === undefined || given === undefined) return "This version does not have that command.";
@@ -115,10 +116,10 @@ export class BookingReview {
     try {
       const again = { ...context, isAgain: true, scheduledPlan: plan, startTime };
       const current = await playbook.plan(again, settleInput(playbook, given, plan));
-      const differences = listRealDifferences(plan, scrubDeep(current, scrub));
+      const differences = listRealDifferences(plan, JSON.parse(JSON.stringify(current)));
       return differences.length === 0 ? null : `Its plan now differs in ${nameSome(differences)}.`;
     } catch (error) {
-      return endSentence(scrub(`It cannot be planned now: ${summarizeFailure(toFailure(error))}`));
+      return endSentence(`It cannot be planned now: ${summarizeFailure(toFailure(error))}`);
     }
   }
 

@@ -9,6 +9,7 @@ import { sha256 } from "../../core/util/hash.ts";
 import type { Json } from "../../core/util/json.ts";
 import { isEmptyPlan, planHash, Plan } from "../../core/run/plan.ts";
 import { coversLosses } from "../../core/run/loss.ts";
+import { hasMask } from "../../core/run/masking.ts";
 import { listRealDifferences } from "../../core/run/plan-after-update.ts";
 import { isApartRun, type Playbook, type Result } from "../../core/run/playbook.ts";
 import type { RunGuard } from "../../core/run/run-guard.ts";
@@ -114,6 +115,8 @@ const changedError = (record: RunView, how: string): OpsError =>
 /** The first plan settles what the input left open, such as which node takes over; nobody is asked for anything else later. */
 export function settleInput(playbook: Playbook, given: object, plan: Plan): object {
   if (canonicalJson(plan.input) === canonicalJson(JSON.parse(JSON.stringify(given)) as Json)) return given;
+  // Releases up to 0.4.0 stored plans masked, without their originals.
+  if (hasMask(plan.input)) return given;
   // A plan that names its input in another way settles nothing.
   return playbook.input.safeParse(plan.input).data ?? given;
 }

@@ -1,4 +1,5 @@
 import type { PlanCoverage } from "../../core/run/plan-coverage.ts";
+import type { Masker } from "../../core/run/masking.ts";
 import type { Workflow } from "openworkflow";
 import type { ApprovalQuestion, ApprovalOutcome } from "../../core/run/approval.ts";
 import type { RunEventBody, RunView } from "../../core/run/run-events.ts";
@@ -36,7 +37,7 @@ export interface RunDependencies {
   readonly readStore: () => Promise<unknown>;
   /** Writes to the journal. @throws LeaseLostError */
   readonly record: (event: RunEventBody) => Promise<void>;
-  readonly scrub: (text: string) => string;
+  readonly masker: Masker;
   readonly inFlight: InFlightSteps;
   /** Aborted when the engine stops or the lease is lost: nothing may be recorded any more. */
   readonly halted: AbortSignal;

@@ -91,7 +91,7 @@ export async function executeWithLease(
       inFlight,
       wake,
       readStore: () => journal.view(id),
-      scrub: (text) => state.vault.scrub(text),
+      masker: state.vault,
       ask: (question) => askDuringRun(run, approvalContext, question),
     });
     const finished = execute({ ...approvalContext, run, playbook, runs, halted, guards: context.guards ?? [] });

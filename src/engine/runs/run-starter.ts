@@ -5,6 +5,8 @@ import { formatCommand } from "../../core/command/options.ts";
 import type { BotEngine } from "../../core/run/bot-engine.ts";
 import { OpsError } from "../../core/util/errors.ts";
 import type { Json } from "../../core/util/json.ts";
+import { hasMask } from "../../core/run/masking.ts";
+import { secretMask } from "../../core/util/secret.ts";
 import type { Playbook } from "../../core/run/playbook.ts";
 import type { Runs, RunRequest } from "./runs.ts";
 import { findBuiltIn } from "../../core/command/built-in-names.ts";
@@ -44,7 +46,7 @@ export function createRunStarter(runs: Runs, playbooks: readonly Playbook[], now
       const playbook = playbooks.find(({ name }) => name === view.playbook);
       if (playbook === undefined) throw noSuchPlaybook(view.playbook);
       const { startTime } = view;
-      const request = toRequest(playbook, view.input, actor, isResume ? view.id : null);
+      const request = toRequest(playbook, await runs.readInput(view.id), actor, isResume ? view.id : null);
       return runs.admit({ ...request, ...(startTime && startTime.at > now() && { startTime }) }, channelRefs, playbook);
     },
   };
@@ -57,6 +59,7 @@ function toRequest(playbook: Playbook, input: unknown, actor: string, resumes: s
     const problems = parsed.error.issues.map(({ path, message }) => `${path.join(".") || "input"}: ${message}`);
     throw new OpsError({ code: "bad_input", message: `${problems.join("; ")}.` });
   }
+  refuseMasks(parsed.data);
   const { name, version, risk } = playbook;
   const json: Json = JSON.parse(JSON.stringify(parsed.data));
   const request = {
@@ -71,6 +74,18 @@ function toRequest(playbook: Playbook, input: unknown, actor: string, resumes: s
   if (!(playbook.input instanceof z.ZodObject)) return request;
   const command = { name: nameCommand(request), input: playbook.input };
   return { ...request, commandLine: formatCommand(command, listChosenOptions(playbook.input, parsed.data)) };
+}
+
+/** A command that was copied from a card may have lost a secret there. @throws OpsError `bad_input` */
+function refuseMasks(input: object): void {
+  const [option] = Object.entries(input).find(([, value]) => hasMask(value)) ?? [];
+  if (option === undefined) return;
+  throw new OpsError({
+    code: "bad_input",
+    message: `${option} contains ${secretMask}, which Nonet shows in place of a secret.`,
+    state: "Nothing was started.",
+    hint: "Type the real value instead.",
+  });
 }
 
 /** The options that people would type: words and numbers that differ from their defaults. */

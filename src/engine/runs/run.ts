@@ -4,7 +4,7 @@ import { runInParallel, type Run, type PlanContext, type StepName, type StepOutc
 import type { z } from "zod";
 import type { Clock, Services } from "../../core/run/services.ts";
 import type { RunEventBody } from "../../core/run/run-events.ts";
-import { scrubDeep } from "../journal/journal.ts";
+import { maskReversibly, unmask } from "../../core/run/masking.ts";
 import type { RunDependencies, DurableWait } from "./run-dependencies.ts";
 import { forever, Replay } from "./replay.ts";
 import { isUnavailable } from "../../store/sql/store.ts";
@@ -180,16 +180,21 @@ export class DurableRun implements Run {
     name: StepName,
     work: (context: PlanContext) => Promise<StepOutcome<unknown>>,
   ): Promise<StepRecord> {
+    const { masker } = this.#dependencies;
     try {
-      return await this.#dependencies.durable.run({ name: name.name, retryPolicy: storeRetryPolicy }, async () => {
-        const { inFlight, halted } = this.#dependencies;
-        await inFlight.pause(this.replay.admit(name.name));
-        // While the engine drains, no step starts; it does when the run is resumed.
-        if (inFlight.draining.aborted) return inFlight.pause(forever());
-        const record = await this.#attempt(name, work);
-        // The end of a halted step does not count: it is repeated when the run is resumed.
-        return halted.aborted ? inFlight.pause(forever()) : record;
-      });
+      const stored = await this.#dependencies.durable.run(
+        { name: name.name, retryPolicy: storeRetryPolicy },
+        async () => {
+          const { inFlight, halted } = this.#dependencies;
+          await inFlight.pause(this.replay.admit(name.name));
+          // While the engine drains, no step starts; it does when the run is resumed.
+          if (inFlight.draining.aborted) return inFlight.pause(forever());
+          const record = await this.#attempt(name, work);
+          // The end of a halted step does not count: it is repeated when the run is resumed.
+          return halted.aborted ? inFlight.pause(forever()) : maskReversibly(masker, record);
+        },
+      );
+      return unmask<StepRecord>(masker, stored);
     } catch (fault) {
       this.fault ??= fault;
       throw fault;
@@ -200,7 +205,7 @@ export class DurableRun implements Run {
     { isCleanup = false, ...name }: StepName,
     work: (context: PlanContext) => Promise<StepOutcome<unknown>>,
   ): Promise<StepRecord> {
-    const { halted, cancelled, scrub } = this.#dependencies;
+    const { halted, cancelled } = this.#dependencies;
     const startedAt = this.#clock.now();
     const elapsed = () => Math.max(0, this.#clock.now() - startedAt) / 1000;
     let last = "";
@@ -219,14 +224,15 @@ export class DurableRun implements Run {
       const context = { services, signal, shutdownSignal: halted, report };
       const { sentence, value, changed = 0 } = await work(context);
       const record = { ok: true, sentence, changed, seconds: elapsed() } as const;
-      return scrubDeep(value === undefined ? record : { ...record, value }, scrub);
+      // A value that is no JSON fails its step here, and not the engine when it is stored.
+      return JSON.parse(JSON.stringify({ ...record, value }));
     } catch (error) {
       // This does not end the step: it is repeated when the store is back.
       if (isUnavailable(error)) throw error;
       const failure = toFailure(error);
       const node = failure.node ?? name.node;
       const located = node === undefined ? failure : { ...failure, node };
-      return scrubDeep({ ok: false, failure: located, seconds: elapsed() }, scrub);
+      return { ok: false, failure: located, seconds: elapsed() };
     }
   }
 

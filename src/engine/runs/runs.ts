@@ -108,6 +108,13 @@ export class Runs {
     }
   }
 
+  /** The input as it was given; that in the journal is masked. */
+  async readInput(id: string): Promise<Json> {
+    const row = await this.#options.store.get("select input from runs where id = ?", [id]);
+    if (row === undefined) throw new TypeError(`there is no run ${id}`);
+    return JSON.parse(String(row["input"])) as Json;
+  }
+
   /** Ids of unfinished runs that are not queued, oldest first. */
   async started(): Promise<string[]> {
     const started = "select id from runs where outcome is null and begun_at is not null order by created_at, place";

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { noMasker } from "../../harness/fixtures/no-masker.ts";
 import type { RunEvent } from "../../../src/core/run/run-events.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
 import { secondInstance, eventOf, key, never, openTestEngine, testPlaybook } from "../../harness/engine.ts";
@@ -19,7 +20,7 @@ const sentence = (sentence: string) => ({ kind: "step.said", name: "hold", sente
 const journalOn = (store: Store): Promise<Journal> =>
   openJournal(store, {
     now: Date.now,
-    scrub: (text) => text,
+    masker: noMasker,
     routesFor: () => [],
     onCommit: () => undefined,
     onError: (error) => {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { noMasker } from "../../harness/fixtures/no-masker.ts";
 import { openJournal } from "../../../src/engine/journal/journal.ts";
 import { reportStoreSize } from "../../../src/engine/journal/store-size.ts";
 import type { Store } from "../../../src/store/sql/store.ts";
@@ -107,7 +108,7 @@ onBothStores(({ location: newLocation }) => {
     const { state, engine, clock, close } = await openTestEngine([], { location: await newLocation() });
     const journal = await openJournal(state.store, {
       now: clock.now,
-      scrub: (text) => text,
+      masker: noMasker,
       routesFor: () => [],
       onCommit: () => undefined,
       onError: (error) => expect.unreachable(String(error)),

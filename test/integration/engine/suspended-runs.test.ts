@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { noMasker } from "../../harness/fixtures/no-masker.ts";
 import type { Approval } from "../../../src/core/run/approval.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
@@ -50,7 +51,7 @@ async function answerAlone(location: StorageLocation, clock: TestEngine["clock"]
   const nothing = () => undefined;
   const options = {
     now: clock.now,
-    scrub: (text: string) => text,
+    masker: noMasker,
     routesFor: () => [],
     onCommit: nothing,
     onError: nothing,

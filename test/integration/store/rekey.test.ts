@@ -36,7 +36,7 @@ onBothStores((stores) => {
     // The service's user, for whom root does it.
     if (process.getuid?.() === 0) chownSync(file, 1234, 1234);
     const { uid, gid, mode } = statSync(file);
-    expect(await rekey(place)).toBe(3);
+    expect(await rekey(place)).toBe(4);
     expect(readFileSync(file, "utf8")).not.toBe(old);
     expect(statSync(file)).toMatchObject({ uid, gid, mode });
     expect(await read(place)).toEqual(before);

@@ -1,5 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
+import { noMasker } from "../../harness/fixtures/no-masker.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { trackInFlightSteps } from "../../../src/engine/runs/in-flight-steps.ts";
 import type { RunDependencies } from "../../../src/engine/runs/run-dependencies.ts";
@@ -15,7 +16,7 @@ function resume(isReady: Promise<void>, readStore: () => Promise<void>) {
       run: ({ name }: { name: string }, work: () => unknown) => (name === "old" ? isReady.then(work) : work()),
     },
     record: () => Promise.resolve(),
-    scrub: (text: string) => text,
+    masker: noMasker,
     inFlight: trackInFlightSteps(),
   } as unknown as RunDependencies;
   const run = new DurableRun(dependencies);

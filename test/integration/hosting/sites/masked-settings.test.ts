@@ -1,0 +1,38 @@
+// @module-tag ci
+import { expect, test } from "vitest";
+import { Blueprint } from "../../../../src/core/cluster/cluster.ts";
+import { Secret } from "../../../../src/core/util/secret.ts";
+import { builtStage } from "../../main/cluster-harness.ts";
+
+const shop = {
+  name: "shop",
+  domains: ["shop.example.org"],
+  editable: true,
+  source: { git: "https://git.example.org/shop.git" },
+};
+const token = "tok_4f9a1c0b7e2d";
+const settings = `SESSION_DOMAIN=shop.example.org
+APP_URL=https://shop.example.org
+APP_TIMEZONE=Europe/Berlin
+PING_URL=https://ping.example.net/shop
+CRON_TOKEN=${token}
+`;
+const harness = await builtStage(null, (blueprint) => Blueprint.parse({ ...blueprint, sites: [shop] }));
+await harness.vault().siteSettings.save("demo", "shop", new Secret(settings));
+const readShop = async () => (await harness.clusters().applied("demo"))?.sites[0];
+
+test("domains that contain a setting are served as they were typed", async () => {
+  const { result } = await harness.type("/site change demo shop domains=shop.example.org,www.shop.example.org");
+  expect(result).toMatchObject({ ok: true, verdict: "shop has been updated" });
+  expect((await readShop())?.domains).toEqual(["shop.example.org", "www.shop.example.org"]);
+});
+
+test("PHP settings and jobs are stored as they were typed, also with a secret, which no card shows", async () => {
+  const cron = `*/5 * * * * curl -u ${token} https://ping.example.net/shop`;
+  const changed = await harness.type(`/site change demo shop php="date.timezone = Europe/Berlin" cron="${cron}"`);
+  expect(await readShop()).toMatchObject({
+    php: { "date.timezone": "Europe/Berlin" },
+    cron: [{ run: ["curl", "-u", token, "https://ping.example.net/shop"] }],
+  });
+  expect(JSON.stringify(changed)).not.toContain(token);
+});
