@@ -24,6 +24,7 @@ import { changeServer, nameServer } from "./steps/change-server.ts";
 import { chooseServer, findPlannedServer, isServerOpen, planServer } from "./steps/import-server.ts";
 import { formatArchiveName, inspectArchive } from "./steps/inspect-archive.ts";
 import { findUnusedNames, inspectDomains } from "./steps/inspect-domains.ts";
+import { describeCommit, lookUpCommit, nameCommit, PinnedCommit, requireCommit } from "./steps/pin-commit.ts";
 import { replaceSite } from "./steps/replace-site.ts";
 import { describeImport, fillRefusals, requireEmptySite } from "./steps/require-empty-site.ts";
 import { contentKinds, findEmptySites, type ContentKind } from "./steps/site-content.ts";
@@ -65,6 +66,7 @@ const input = z.object({
     .describe("what it runs")
     .meta({ examples: ["wordpress"] }),
   from: SiteSource.optional(),
+  commit: PinnedCommit,
 });
 type Input = z.infer<typeof input>;
 
@@ -109,6 +111,7 @@ interface Addition {
 async function resolveSite(services: Services, wanted: Input): Promise<Addition> {
   const blueprint = await loadBlueprint({ services }, wanted.cluster);
   const settings = toSiteSettings(wanted);
+  if (wanted.commit !== undefined && settings.source === undefined) throw commitWithoutRepositoryError();
   const existing = blueprint.sites.find(({ name }) => name === wanted.site);
   if (existing === undefined) {
     refuseTakenDomain(blueprint, wanted);
@@ -140,6 +143,35 @@ async function resolveEmptySite(context: PlanContext, cluster: Cluster, wanted: 
   if (kinds.length > 0)
     await requireEmptySite(context, cluster, { site: wanted.site, kinds, state: "Nothing was changed." });
   return addition;
+}
+
+const commitWithoutRepositoryError = (): OpsError =>
+  new OpsError({
+    code: "bad_site",
+    message: "Only a site from a repository can start with a commit.",
+    state: "Nothing was changed.",
+    hint: "Name the repository, or leave the commit out.",
+  });
+
+/**
+ * The commit with which a site from a repository starts, and what the plan says about it. A private repository cannot be read before
+ * it has the deploy key that this plan shows; the first deployment then takes the newest commit.
+ * @throws OpsError `no_such_ref`, and `repository_unreadable` once a commit is pinned
+ */
+async function planFirstCommit(context: PlanContext, cluster: Cluster, { name, source }: HostedSite, wanted: Input) {
+  if (source === undefined) return undefined;
+  const query = { site: name, git: source.git, ref: wanted.commit ?? source.ref, live: "" };
+  // The approval of a plan without a commit must still hold once the repository has the key.
+  const staysOpen = wanted.commit === undefined && context.isAgain === true;
+  const lookup = staysOpen ? undefined : await lookUpCommit(context, cluster, query);
+  // With the site in place, /site deploy can name another branch than the usual one.
+  if (lookup === undefined || (wanted.commit === undefined && lookup.state !== "found")) {
+    const why = lookup?.state === "missing" ? `has no branch ${query.ref}` : "cannot be read";
+    const sentence = `The repository ${why} yet, so the site gets the commit that ${query.ref} has when it is deployed.`;
+    return { content: source.git, sentence };
+  }
+  const commit = requireCommit(cluster, query, lookup);
+  return { content: nameCommit(query, commit), sentence: describeCommit(commit, "").summary, id: commit.id };
 }
 
 const hasRepositoryError = (cluster: string, { name, app }: HostedSite): OpsError =>
@@ -201,7 +233,9 @@ export const siteAdd = playbook({
     const { note, risk, impact } = withApache ?? rollout;
     const changes = [...rollout.changes, ...listFurtherChanges(rollout.changes, withApache?.changes ?? [])];
 
-    const content = formatArchiveName(findInitialArchive(wanted) ?? wanted.from ?? "files that you upload");
+    const first = await planFirstCommit(context, cluster, site, wanted);
+    const content =
+      first?.content ?? formatArchiveName(findInitialArchive(wanted) ?? wanted.from ?? "files that you upload");
     const isPrivate = wanted.from !== undefined && !wanted.from.startsWith("https:");
     const { publicKey } = isPrivate ? await context.services.vault.deployKey(wanted.cluster, wanted.site) : {};
     const dns = await observeValue(context, () => inspectDomains(context, cluster, [wanted.domain]));
@@ -209,6 +243,7 @@ export const siteAdd = playbook({
 
     const summary = joinSentences(
       `Serves ${wanted.domain} on ${blueprint.name} as ${wanted.site}, starting with ${content}. The site gets its own user, database and password.`,
+      first?.sentence,
       mayNeedApache &&
         "It gets Apache only if the archive has lines in .htaccess that nginx does not follow; otherwise the changes for Apache are left out.",
       unused.length > 0 && `Adds a DNS record for ${cluster.floating.lb.address} at Linode.`,
@@ -220,6 +255,7 @@ export const siteAdd = playbook({
       summary,
       risk,
       impact,
+      ...(first?.id !== undefined && { input: z.json().parse({ ...wanted, commit: first.id }) }),
       changes: [...siteChanges(cluster, wanted.site, { field: "domain", have: null, want: wanted.domain }), ...changes],
     };
   },
@@ -289,7 +325,7 @@ async function serveFirstContent(
   wanted: Input,
   isNew: boolean,
 ): Promise<HelpfulResult> {
-  if (site.source !== undefined) return deployRelease(run, cluster, site);
+  if (site.source !== undefined) return deployRelease(run, cluster, site, wanted);
 
   const { name } = cluster.blueprint;
   const domains = site.domains.join(", ");

@@ -12,6 +12,14 @@ import { joinSentences, listSentences } from "../steps/join-text.ts";
 import { askWebServer } from "../steps/web/ask-web-server.ts";
 import { describeSafetyCopy } from "./steps/copy-before-commands.ts";
 import { deployRelease, requireRepository } from "./steps/deploy-release.ts";
+import {
+  describeCommit,
+  lookUpCommit,
+  nameCommit,
+  PinnedCommit,
+  requireCommit,
+  shortenCommitId,
+} from "./steps/pin-commit.ts";
 import { findCommit, loadSite, loadSiteDescription, readReleases, siteChanges } from "./steps/site-releases.ts";
 
 /** Serves new code of a site. */
@@ -26,6 +34,7 @@ export const siteDeploy = playbook({
     ref: GitRef.optional()
       .describe("branch, tag or commit; without it, the one in nonet.yaml")
       .meta({ examples: ["v1.2"] }),
+    commit: PinnedCommit,
   }),
   risk: riskOfLoss("may delete", copyDays.beforeCommands),
 
@@ -53,23 +62,40 @@ export const siteDeploy = playbook({
     const webs = nodesWith(cluster, "web");
     const releases = await readReleases(context, cluster, site);
 
-    const have = findCommit(releases, releases.current) ?? releases.current;
-    const want = `${input.ref ?? source.ref} of ${source.git}`;
+    const liveCommit = findCommit(releases, releases.current);
+    const [live = ""] = /^[0-9a-f]{7,}\b/.exec(liveCommit ?? "") ?? [];
+    const query = { site: site.name, git: source.git, ref: input.commit ?? input.ref ?? source.ref, live };
+    const commit = requireCommit(cluster, query, await lookUpCommit(context, cluster, query));
+    const described = describeCommit(commit, live);
+
+    const have = liveCommit ?? releases.current;
+    const want = `${shortenCommitId(commit.id)} of ${source.git}`;
     const commands = completeSite(site).migrate.map((words) => words.join(" "));
     const summary = joinSentences(
-      `Deploys ${want} to ${joinWithAnd(webs.map((web) => web.name))} as ${site.name}.`,
+      `Deploys ${nameCommit(query, commit)} to ${joinWithAnd(webs.map((web) => web.name))} as ${site.name}.`,
+      described.summary,
       commands.length > 0 && `Runs ${joinWithAnd(commands)} for it.`,
     );
     return {
       summary,
       impact: "No outage expected. Visitors get the new release from all web servers at once.",
-      explanation: listSentences(site.app !== "static" && describeSafetyCopy(context.services, site)),
+      ...(described.warnings.length > 0 && { warnings: described.warnings }),
+      explanation: listSentences(
+        ...described.explanation,
+        site.app !== "static" && describeSafetyCopy(context.services, site),
+      ),
+      input: {
+        cluster: input.cluster,
+        site: site.name,
+        ...(input.ref !== undefined && { ref: input.ref }),
+        commit: commit.id,
+      },
       changes: siteChanges(cluster, site.name, { field: "release", have, want }),
     };
   },
 
   async run(run, input) {
     const { cluster, site } = await loadSite(run.services, input);
-    return deployRelease(run, cluster, site, input.ref);
+    return deployRelease(run, cluster, site, input);
   },
 });

@@ -42,6 +42,8 @@ import {
   taskResult,
   versionsOf,
 } from "./sites.ts";
+import type { CommitQuery } from "../features/hosting/sites/ops/facts/repository-ref.ts";
+import { lookUpCommit } from "./repositories.ts";
 import { readLoad } from "./load.ts";
 import { sampleAnswers, trafficAt } from "./traffic.ts";
 import { formatPosition, transactionsOf } from "./transactions.ts";
@@ -151,6 +153,7 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "asset problem": () => "",
   "unfollowed lines": () => allFollowed,
   "repository ref": ({ cluster }, _node, ref) => cluster.blueprint.sites.some(({ source }) => source?.ref === ref),
+  "repository commit": (simulated, _node, query) => lookUpCommit(simulated, query as CommitQuery),
   "site releases": (simulated, _node, query) => releasesOf(simulated, String(query)),
   "served releases": (simulated) =>
     Object.fromEntries(

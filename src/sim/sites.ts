@@ -34,8 +34,8 @@ export function releasesOf(simulated: SimulatedCluster, site: string): SiteRelea
   const texts = nodesWith(simulated.cluster, "web").map(({ name }) =>
     textOf(simulated, name, currentReleaseFile({ name: site })).trim(),
   );
-  const kept = listBuilt(simulated).flatMap(({ site: of, release, ref }) =>
-    of === site ? [{ name: String(release), commit: `5104a7e ${String(ref)}` }] : [],
+  const kept = listBuilt(simulated).flatMap(({ site: of, release, ref, commit = "5104a7e" }) =>
+    of === site ? [{ name: String(release), commit: `${String(commit).slice(0, 7)} ${String(ref)}` }] : [],
   );
   return {
     current: texts.find((text) => text !== "") ?? null,

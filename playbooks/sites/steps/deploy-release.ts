@@ -40,6 +40,13 @@ export function requireRepository({ name, source, editable }: HostedSite): NonNu
 /** Web server that builds a release, the live release, and the name of the new one. */
 const NewRelease = z.object({ web: z.string(), current: z.string().nullable(), release: z.string() });
 
+/** Without either, the newest commit of the site's own branch. */
+interface WantedCode {
+  readonly ref?: string | undefined;
+  /** The commit that the plan has named; it counts wherever `ref` has moved since. */
+  readonly commit?: string | undefined;
+}
+
 /**
  * Builds the code of a site once, copies its data, migrates its database, tests the release on all web servers without
  * visitors, and switches them at the same moment. Rolls back by itself if visitors would see a fault.
@@ -48,12 +55,12 @@ export async function deployRelease(
   run: Run,
   cluster: Cluster,
   site: HostedSite,
-  ref?: string,
+  wanted: WantedCode = {},
 ): Promise<HelpfulResult> {
   const source = requireRepository(site);
   const { web, current, release } = await chooseRelease(run, cluster, site);
   const deploy = { run, cluster, site, release, builder: findNode(cluster, web) };
-  const commit = await buildRelease(deploy, source.git, ref ?? source.ref);
+  const commit = await buildRelease(deploy, source, wanted);
   const assets = buildsAssets(site) ? await readAssetProblem(deploy) : "";
 
   // A failed or untested release is deleted, so that no rollback can choose it.
@@ -166,7 +173,11 @@ async function copyAndMigrate(deploy: Deploy, commit: string): Promise<Migration
 }
 
 /** Fetches and builds the code on one web server, for all of them. Returns its commit. */
-async function buildRelease(deploy: Deploy, git: string, ref: string): Promise<string> {
+async function buildRelease(
+  deploy: Deploy,
+  source: NonNullable<HostedSite["source"]>,
+  { ref = source.ref, commit }: WantedCode,
+): Promise<string> {
   const { run, cluster, site, release, builder } = deploy;
   const { name } = cluster.blueprint;
   const { vault } = run.services;
@@ -182,7 +193,8 @@ async function buildRelease(deploy: Deploy, git: string, ref: string): Promise<s
     site.app === "laravel"
       ? completeLaravelSettings(site, await vault.siteSettings.applicationKey(name, site.name), settings)
       : { settings, spare: new Secret("") };
-  const item = desiredItem(builtRelease, { site: site.name, release, git, ref, build, shared, key, ...environment });
+  const code = { git: source.git, ref, ...(commit !== undefined && { commit }) };
+  const item = desiredItem(builtRelease, { site: site.name, release, ...code, build, shared, key, ...environment });
   const step = { name: "build release", title: `Fetch and build ${site.name}`, deadlineMs: buildDeadlineMs };
   await convergeStep(run, cluster, builder, step, item).catch((error: unknown) => {
     const failure = toFailure(error);

@@ -1,11 +1,16 @@
 import { z } from "zod";
 
-/** Branch, tag or full commit id. */
+/** Full id of a commit. */
+export const CommitId = z
+  .string()
+  .regex(/^[0-9a-f]{40}$/, "a full commit id has 40 hexadecimal digits; give a short one as ref");
+
+/** Branch, tag or commit id. */
 export const GitRef = z
   .string()
   .regex(
     /^(?![-/.])(?!.*(?:\.\.|\/\/|\/$|\.lock$))[\w./-]{1,200}$/,
-    "a branch, tag or full commit id looks like main or v1.2",
+    "a branch, tag or commit id looks like main, v1.2 or b7e9b1b",
   );
 
 /** Repository URL. It cannot hold a password, which every reader of the configuration would see. */

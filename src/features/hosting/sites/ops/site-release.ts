@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { GitRef } from "../../../../core/settings/git-source.ts";
+import { CommitId, GitRef } from "../../../../core/settings/git-source.ts";
 import { SiteName, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { Secret } from "../../../../core/util/secret.ts";
 import { joinScripts, runScript, sh } from "../../../../core/cluster/shell.ts";
@@ -23,6 +23,8 @@ const BuiltRelease = z.strictObject({
   release: ReleaseName,
   git: z.string(),
   ref: GitRef,
+  /** What `ref` stood for when the deployment was planned. */
+  commit: CommitId.exactOptional(),
   build: z.array(z.array(z.string())),
   shared: z.array(z.string()),
   /** Deploy key for the repository. */
@@ -50,7 +52,8 @@ export const builtRelease = lineOperation({
   // A built release is immutable, so only a missing one differs.
   diff: (have, { git, ref }) => (have === undefined ? [{ field: "source", have: null, want: `${ref} of ${git}` }] : []),
   apply(want) {
-    const { site, release, git, ref, build, shared } = want;
+    const { site, release, git, build, shared } = want;
+    const ref = want.commit ?? want.ref;
     const program = locateSiteProgram("build_release.sh");
     // One argument, with a command on each line.
     const commands = joinScripts(build.map((words) => sh`${words}`));

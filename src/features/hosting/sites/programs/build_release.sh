@@ -53,9 +53,18 @@ git -c init.defaultBranch=main init --quiet
 # Submodules may have an address relative to this one.
 git remote add origin "$git"
 lfs=$(git lfs install --skip-repo 2>&1) || lfs=missing
-# A tag may have the name of the branch.
-git fetch --quiet --depth 1 origin "refs/heads/$ref" 2>/dev/null || git fetch --quiet --depth 1 origin "$ref"
-git checkout --quiet FETCH_HEAD
+is_id() { printf %s "$ref" | grep -Eqix "[0-9a-f]{$1}"; }
+fetch_alone() { git fetch --quiet --depth 1 origin "$1"; }
+wanted=FETCH_HEAD
+# A tag may have the name of the branch, and a branch that of a commit.
+if ! is_id 40 && fetch_alone "refs/heads/$ref" 2>/dev/null; then :
+elif ! is_id 7,40; then fetch_alone "$ref"
+elif ! fetch_alone "$ref" 2>/dev/null; then
+  # No server knows short ids, and some hand out only the newest commit of each branch by its id.
+  git fetch --quiet --tags origin
+  wanted=$ref
+fi
+git checkout --quiet --detach "$(git rev-parse --verify "$wanted^{commit}")"
 git submodule --quiet update --init --recursive --depth 1
 if [ "$lfs" = missing ] && grep -rqs --include=.gitattributes filter=lfs .; then
   echo "The repository has files in Git LFS, and this web server lacks git-lfs. Run /cluster build, then deploy again." >&2

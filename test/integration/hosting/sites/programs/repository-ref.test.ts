@@ -5,9 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
 import { createSshd, noSshd, type Sshd } from "../../../../harness/nodes/sshd.ts";
 import { joinScripts, sh, type Script } from "../../../../../src/core/cluster/shell.ts";
-import { repositoryRef } from "../../../../../src/features/hosting/sites/ops/facts/repository-ref.ts";
+import type { Fact } from "../../../../../src/core/cluster/fact.ts";
+import { repositoryCommit, repositoryRef } from "../../../../../src/features/hosting/sites/ops/facts/repository-ref.ts";
 import { createFleet, type Fleet } from "../../../../../src/ssh/fleet.ts";
-import { git, repository, root, setUpReleases, storage } from "./release-host.ts";
+import { commit, git, repository, root, setUpReleases, storage } from "./release-host.ts";
 
 /** One sshd is both the web server and the host of the repository. */
 describe.runIf(present("git") && noSshd === undefined)("a private repository", () => {
@@ -25,9 +26,18 @@ describe.runIf(present("git") && noSshd === undefined)("a private repository", (
     await sshd.remove();
   });
 
-  async function findRef(ref: string): Promise<boolean | null> {
-    const { user, port, key, hostKey } = sshd;
-    const fact = repositoryRef({ site: "shop", git: `ssh://${user}@127.0.0.1:${port}${repository}`, ref, key });
+  const toQuery = (ref: string) => ({
+    site: "shop",
+    git: `ssh://${sshd.user}@127.0.0.1:${sshd.port}${repository}`,
+    ref,
+    key: sshd.key,
+  });
+  const findRef = (ref: string) => ask(repositoryRef(toQuery(ref)));
+  const findCommit = (ref: string, live = "") => ask(repositoryCommit({ ...toQuery(ref), live }));
+  const idOf = (ref: string) => git("rev-parse", `${ref}^{commit}`).trim();
+
+  async function ask<T>(fact: Fact<T>): Promise<T> {
+    const { port, hostKey } = sshd;
     const script = joinScripts([sh`PATH=${root}:$PATH`, fact.script.replace("/srv/www/sites", storage) as Script]);
     const web = fleet.target({ name: "web1", host: "127.0.0.1", port, hostKey });
     return (await web.read([{ ...fact, script }], { signal: new AbortController().signal }))[0];
@@ -42,9 +52,50 @@ describe.runIf(present("git") && noSshd === undefined)("a private repository", (
     expect(readFileSync(join(root, "begun"), "utf8")).not.toContain("PRIVATE KEY");
   });
 
+  describe.each([false, true])("whose host filters files: %s", (filters) => {
+    const subject = 'Fix "$HOME" `id`\u2028commit 0';
+    beforeAll(() => {
+      git("config", "uploadpack.allowFilter", String(filters));
+      git("reset", "--quiet", "--hard", "v1");
+      commit(subject, { "public/index.php": "two" });
+      git("tag", "--force", "--annotate", "-m", "Second version", "v2");
+      commit("Third page", { "public/index.php": "three" });
+      git("tag", "--force", "main", "v1");
+    });
+
+    test("names the commit of a branch, and the subjects since the live one", async () => {
+      const newest = [
+        { id: idOf("heads/main"), subject: "Third page" },
+        { id: idOf("v2"), subject: subject.replace("\u2028", " ") },
+      ];
+      const sinceLive = { added: 2, removed: 0, newest };
+      expect(await findCommit("main", idOf("v1").slice(0, 7))).toEqual({ state: "found", ...newest[0], sinceLive });
+    });
+
+    test("finds an earlier commit by its tag, its full id and its short id", async () => {
+      const id = idOf("v2");
+      const sinceLive = { added: 0, removed: 1 };
+      for (const ref of ["v2", id, id.slice(0, 7), id.slice(0, 9).toUpperCase()])
+        expect(await findCommit(ref, idOf("heads/main").slice(0, 7))).toMatchObject({ id, sinceLive });
+    });
+
+    test("names a commit also where the live one has left the repository", async () => {
+      expect(await findCommit("v1", "0123456")).toMatchObject({
+        id: idOf("v1"),
+        subject: "First page",
+        sinceLive: null,
+      });
+    });
+
+    test.each(["tonight", "0123456", "0123456789".repeat(4)])("lacks %s", async (ref) => {
+      expect(await findCommit(ref)).toEqual({ state: "missing" });
+    });
+  });
+
   test("is not read if its host key has changed since the last deployment", async () => {
     const otherKey = readFileSync(join(sshd.folder, "user.pub"), "utf8");
     writeFileSync(join(storage, "shop/known_hosts"), `[127.0.0.1]:${sshd.port} ${otherKey}`);
     expect(await findRef("main")).toBeNull();
+    expect(await findCommit("main")).toEqual({ state: "unreadable", why: "Host key verification failed." });
   });
 });

@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test, vi } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
 import {
   build,
@@ -99,6 +99,32 @@ describe.runIf(present("git"))("a release of a site", () => {
     expect(readFileSync(join(code, "shop/current/storage/app/list.txt"), "utf8")).toBe("from the repository");
     serve("2026-12-21-100000");
     expect(page()).toBe("one");
+  });
+
+  test("has the commit that was named, wherever its branch has moved since", () => {
+    const readCommit = (release: string) => readFileSync(join(storage, `shop/releases/${release}.txt`), "utf8");
+    const branch = git("rev-parse", "main").trim();
+    commit("Planned page", { "public/index.php": "planned" });
+    const id = git("rev-parse", "main").trim();
+    commit("Later page", { "public/index.php": "later" });
+    git("branch", id);
+    const release = "2026-12-21-110500";
+    // With the protocol of version 0, a server hands out only the newest commit of each branch by its id.
+    for (const [ref, protocol] of [
+      [id, 2],
+      [id, 0],
+      [id.slice(0, 7), 2],
+    ] as const) {
+      vi.stubEnv("GIT_CONFIG_PARAMETERS", `'protocol.version=${protocol}'`);
+      const built = build(release, ref);
+      vi.unstubAllEnvs();
+      expect(built.code).toBe(0);
+      expect(readCommit(release)).toBe(`${id.slice(0, 7)} Planned page\n`);
+      for (const ending of ["txt", "tar.gz"]) rmSync(join(storage, `shop/releases/${release}.${ending}`));
+    }
+    expect(build(release, "0123456").code).toBe(1);
+    git("update-ref", "-d", `refs/heads/${id}`);
+    git("reset", "--quiet", "--hard", branch);
   });
 
   test("gets workers of its own: those of the release before are told to end", () => {

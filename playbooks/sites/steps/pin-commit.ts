@@ -1,0 +1,89 @@
+import type { Cluster } from "../../../src/core/cluster/cluster.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { CommitId } from "../../../src/core/settings/git-source.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { endSentence, joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
+import {
+  repositoryCommit,
+  type Commit,
+  type CommitLookup,
+  type CommitQuery,
+} from "../../../src/features/hosting/sites/ops/facts/repository-ref.ts";
+import { joinSentences, listSentences } from "../../steps/join-text.ts";
+import { askWebServer } from "../../steps/web/ask-web-server.ts";
+
+/** Option with which a plan pins the commit that it shows, so that a later push does not change what is deployed. */
+export const PinnedCommit = CommitId.optional()
+  .describe("full id of the commit; the plan fills it in")
+  .meta({ examples: ["b7e9b1b5c0d2a4f6e8193a7c5d0b2e4f6a8c1d3e"] });
+
+type RepositoryQuery = CommitQuery & { readonly git: string };
+export type FoundCommit = Extract<CommitLookup, { state: "found" }>;
+
+/** Subjects on the card; its thread has more. */
+const subjectsOnCard = 3;
+
+/** Asks the repository of a site, from a web server. @throws OpsError `no_web_server` */
+export async function lookUpCommit(context: PlanContext, cluster: Cluster, query: RepositoryQuery) {
+  const { privateKey: key } = await context.services.vault.deployKey(cluster.blueprint.name, query.site);
+  return (await askWebServer(context, cluster, repositoryCommit({ ...query, key }))).value;
+}
+
+/** @throws OpsError `repository_unreadable` or `no_such_ref` */
+export function requireCommit(
+  { blueprint }: Cluster,
+  { git, ref }: RepositoryQuery,
+  lookup: CommitLookup,
+): FoundCommit {
+  const refuse = (message: string, hint: string, code = "no_such_ref") => new OpsError({ code, message, hint });
+  switch (lookup.state) {
+    case "found":
+      return lookup;
+    case "missing":
+      throw refuse(`${git} has no branch, tag or commit ${ref}.`, "Push it first, or name another one.");
+    case "ambiguous":
+      throw refuse(`Several commits of ${git} have an id that begins with ${ref}.`, "Type more of the id.");
+    case "unsearched":
+      throw refuse(
+        `The history of ${git} could not be searched for ${ref} in time.`,
+        "Type the full id of the commit.",
+      );
+    case "unreadable":
+      throw refuse(
+        endSentence(`The web servers cannot read ${git}: ${lookup.why || "it did not answer in time"}`),
+        `Check the address. A private repository needs the deploy key that /site status ${blueprint.name} shows.`,
+        "repository_unreadable",
+      );
+  }
+}
+
+export const shortenCommitId = (id: string): string => id.slice(0, 7);
+
+/** `main of git@git.example.org:shop.git (commit b7e9b1b)`. */
+export function nameCommit({ git, ref }: Pick<RepositoryQuery, "git" | "ref">, { id }: Commit): string {
+  const commit = `commit ${shortenCommitId(id)}`;
+  return id.startsWith(ref.toLowerCase()) ? `${commit} of ${git}` : `${ref} of ${git} (${commit})`;
+}
+
+const quoteSubject = ({ subject }: Commit): string => `“${subject}”`;
+
+/** What a commit brings and takes back, for the summary, the warnings and the explanation of a plan. */
+export function describeCommit(commit: FoundCommit, live: string) {
+  const { added = 0, removed = 0, newest = [] } = commit.sinceLive ?? {};
+  const subject = commit.subject !== "" && `Its subject is ${quoteSubject(commit)}.`;
+  const listFirst = (count: number, format: (commit: Commit) => string) => {
+    const shown = newest.slice(0, count).map(format);
+    return joinWithAnd(added > shown.length ? [...shown, `${added - shown.length} more`] : shown);
+  };
+  const withId = (each: Commit) => `${shortenCommitId(each.id)} ${quoteSubject(each)}`;
+  const isLive = live !== "" && commit.id.startsWith(live);
+  return {
+    summary: joinSentences(
+      added === 0 ? subject : `New since ${live}: ${listFirst(subjectsOnCard, quoteSubject)}.`,
+      isLive && "That commit is live already, and is built again.",
+      !isLive && live !== "" && commit.sinceLive === null && `It could not be compared with the live commit ${live}.`,
+    ),
+    warnings: listSentences(removed > 0 && `It lacks ${pluralize(removed, "commit")} of the live code (${live}).`),
+    explanation: listSentences(added > subjectsOnCard && `The new commits: ${listFirst(newest.length, withId)}.`),
+  };
+}
