@@ -4,6 +4,7 @@ import { drift } from "../background/drift/feature.ts";
 import { backups } from "../background/backups/feature.ts";
 import { availability } from "../background/availability/feature.ts";
 import { hosting } from "../background/hosting/feature.ts";
+import { maskedOptions } from "../background/masked-options/feature.ts";
 import { nights } from "../background/nights/feature.ts";
 import { retirement } from "../background/region/feature.ts";
 import type { Feature } from "../background/feature.ts";
@@ -18,4 +19,5 @@ export const features: readonly Feature[] = [
   nights,
   comparison,
   retirement,
+  maskedOptions,
 ];
