@@ -1,4 +1,4 @@
-import { domainsOf } from "../core/cluster/cluster.ts";
+import { domainsOf, type Blueprint } from "../core/cluster/cluster.ts";
 import type { ClusterStore, SnapshotStore } from "../core/run/services.ts";
 import type { RunResults } from "../core/run/run-results.ts";
 import type { Secret } from "../core/util/secret.ts";
@@ -12,6 +12,7 @@ import { finishRekey } from "./rekey.ts";
 import { createRunResults } from "./run-results.ts";
 import { acquireProcessLock } from "./process-lock.ts";
 import { openMetricHistory, type WritableMetricHistory } from "./metric-history.ts";
+import { ShownTexts } from "./shown-texts.ts";
 import type { Store } from "./sql/store.ts";
 import { ensureStateDir, openSqlite } from "./sql/sqlite.ts";
 import { hasSecrets, openVault, type OpenVault } from "./vault.ts";
@@ -54,14 +55,15 @@ export async function openState(
   try {
     await finishRekey(store, stateDir);
     const key = readMasterKey(stateDir, env, (await hasSecrets(store)) ? store.name : undefined);
-    const stored = createClusterStore(store, now);
+    const shown = new ShownTexts();
+    const stored = withShownTexts(createClusterStore(store, now), shown);
     const served = async (cluster: string) => {
       const blueprint = await stored.blueprint(cluster);
       return { domains: blueprint ? domainsOf(blueprint) : [], sites: blueprint?.sites.map(({ name }) => name) ?? [] };
     };
     const onError = (error: unknown) =>
       report(`Secrets created by another bot could not be read, so they are not redacted yet: ${String(error)}`);
-    const vault = await openVault(store, key, { served, now, onError });
+    const vault = await openVault(store, key, { served, shown, now, onError });
     return {
       clusters: withSealedHostKeys(stored, vault),
       snapshots: createSnapshotStore(store, now),
@@ -113,6 +115,19 @@ const withSealedHostKeys = (clusters: ClusterStore, vault: OpenVault): ClusterSt
     return { ...inventory, nodes: Object.fromEntries(nodes) };
   },
 });
+
+/** Notes each blueprint that is read, which happens before anything of it can be shown. */
+function withShownTexts(clusters: ClusterStore, shown: ShownTexts): ClusterStore {
+  const note = (state: "newest" | "applied", blueprint: Blueprint | undefined) => {
+    if (blueprint !== undefined) shown.note(state, blueprint);
+    return blueprint;
+  };
+  return {
+    ...clusters,
+    blueprint: async (name) => note("newest", await clusters.blueprint(name)),
+    applied: async (name) => note("applied", await clusters.applied(name)),
+  };
+}
 
 /** Loads the PostgreSQL client only when it is used. */
 const openPostgresAt = async (url: Secret<string>, report: (line: string) => void): Promise<Store> =>

@@ -26,6 +26,7 @@ import {
 } from "./backup-access.ts";
 import { openArchiveAddresses } from "./archive-addresses.ts";
 import { hideSettings } from "./hide-settings.ts";
+import type { ShownTexts } from "./shown-texts.ts";
 import { applicationKeyPrefix, openSiteSettings, settingsPrefix } from "./site-settings.ts";
 import type { Store } from "./sql/store.ts";
 
@@ -76,6 +77,7 @@ export interface VaultOptions {
   readonly served: (
     cluster: string,
   ) => Promise<{ readonly domains: readonly string[]; readonly sites: readonly string[] }>;
+  readonly shown: ShownTexts;
   readonly now: () => number;
   /** Told when secrets that another bot has made could not be read. */
   readonly onError: (error: unknown) => void;
@@ -88,7 +90,7 @@ export interface VaultOptions {
 export async function openVault(
   store: Store,
   key: MasterKey,
-  { served, now, onError }: VaultOptions,
+  { served, shown, now, onError }: VaultOptions,
 ): Promise<OpenVault> {
   const known = new KnownSecrets();
   known.add(key.secret.export().toString("hex"));
@@ -132,7 +134,7 @@ export async function openVault(
       await store.run("delete from secrets where cluster = ? and name <> ?", [cluster, idleBackupName]);
     },
     ...openOneTimeSecrets(store, known, rows),
-    scrub: (text) => known.scrub(text),
+    scrub: (text, typed) => known.scrub(text, (found, secrecy) => shown.has(found, secrecy, typed)),
     ...(await openSealedTexts(store, rows, bot)),
     learn: (value) => known.add(value.reveal()),
     fencing: () => given.fencing,

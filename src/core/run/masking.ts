@@ -6,8 +6,8 @@ import { secretMask } from "../util/secret.ts";
 
 /** Knows the secrets. The vault is one. */
 export interface Masker {
-  /** Replaces the secrets in a text by dots. */
-  readonly scrub: (text: string) => string;
+  /** Replaces the secrets in a text by dots. `typed` is the input of the run that it is about, as JSON: an option is no secret. */
+  readonly scrub: (text: string, typed?: string) => string;
   /** Encrypts JSON for this store. */
   readonly seal: (value: unknown) => string;
   readonly unseal: (sealed: string) => unknown;

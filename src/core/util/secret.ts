@@ -64,31 +64,43 @@ export function scrub(output: string, secrets: Iterable<string>): string {
 /** Shorter texts are not replaced: they may be ordinary words. */
 const minLength = 6;
 
+/**
+ * How sure it is that a text is secret, the least first: any `setting` of a site, a `credential` among those settings, or a `key` of
+ * Nonet's own.
+ */
+const secrecies = ["setting", "credential", "key"] as const;
+export type Secrecy = (typeof secrecies)[number];
+
 /** Secrets of many clusters, indexed so that the time to scrub a text does not depend on their number. */
 export class KnownSecrets {
-  readonly #all = new Set<string>();
+  readonly #all = new Map<string, Secrecy>();
   /** Secrets and their lines, by the first `minLength` characters. */
-  readonly #byPrefix = new Map<string, string[]>();
+  readonly #byPrefix = new Map<string, Map<string, Secrecy>>();
 
-  add(secret: string): void {
-    if (this.#all.has(secret)) return;
-    this.#all.add(secret);
+  add(secret: string, secrecy: Secrecy = "key"): void {
+    if (isAsSecret(this.#all.get(secret), secrecy)) return;
+    this.#all.set(secret, secrecy);
     for (const text of withLines(secret)) {
-      const prefix = text.slice(0, minLength);
-      const others = this.#byPrefix.get(prefix);
-      if (others === undefined) this.#byPrefix.set(prefix, [text]);
-      else others.push(text);
+      const alike = this.#byPrefix.getOrInsertComputed(text.slice(0, minLength), () => new Map());
+      if (!isAsSecret(alike.get(text), secrecy)) alike.set(text, secrecy);
     }
   }
 
-  scrub(output: string): string {
-    const candidates = new Set<string>();
+  /** Leaves those as they are of which `isShown` says so. */
+  scrub(output: string, isShown: (text: string, secrecy: Secrecy) => boolean = () => false): string {
+    const found = new Map<string, Secrecy>();
     for (let start = 0; start + minLength <= output.length; start += 1) {
-      for (const secret of this.#byPrefix.get(output.slice(start, start + minLength)) ?? []) candidates.add(secret);
+      for (const [text, secrecy] of this.#byPrefix.get(output.slice(start, start + minLength)) ?? [])
+        if (output.startsWith(text, start)) found.set(text, secrecy);
     }
-    return candidates.size === 0 ? output : scrub(output, candidates);
+    if (found.size === 0) return output;
+    const hidden = found.entries().flatMap(([text, secrecy]) => (isShown(text, secrecy) ? [] : [text]));
+    return scrub(output, hidden);
   }
 }
+
+const isAsSecret = (known: Secrecy | undefined, other: Secrecy): boolean =>
+  known !== undefined && secrecies.indexOf(known) >= secrecies.indexOf(other);
 
 /** A secret and, if it has several lines, each of at least 16 characters that is not a PEM header. */
 function withLines(secret: string): string[] {

@@ -73,7 +73,8 @@ export function beginJournalTransaction(sql: Transaction, options: JournalTransa
     ...sql,
     append: async (runId, event, lease) => {
       const run = await nextSeq(sql, runId, lease);
-      const entry = { runId, seq: Number(run["last_seq"]), event: maskEvent(masker, event), run };
+      const scrub = (text: string) => masker.scrub(text, String(run["input"]));
+      const entry = { runId, seq: Number(run["last_seq"]), event: maskEvent({ ...masker, scrub }, event), run };
       entries.push(entry);
       const about = { runId, cluster: textOrNull(run["cluster"]), actor: String(run["actor"]) };
       const auditEntry = toAuditEntry(entry.event, JSON.stringify(entry.event), about);

@@ -1,7 +1,9 @@
 // @module-tag ci
 import { expect, test } from "vitest";
 import { Blueprint } from "../../../../src/core/cluster/cluster.ts";
+import { HostedSite } from "../../../../src/core/settings/hosted-site.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
+import { eventually } from "../../../harness/test-run/eventually.ts";
 import { builtStage } from "../../main/cluster-harness.ts";
 
 const shop = {
@@ -35,4 +37,36 @@ test("PHP settings and jobs are stored as they were typed, also with a secret, w
     cron: [{ run: ["curl", "-u", token, "https://ping.example.net/shop"] }],
   });
   expect(JSON.stringify(changed)).not.toContain(token);
+});
+
+test("plans and status show what the configuration shows, and what was typed", async () => {
+  await harness.vault().siteSettings.save("demo", "shop", new Secret(`${settings}AUTH_DOMAIN=store.example.net\n`));
+  const { asked } = await harness.type("/site change demo shop domains=store.example.net,shop.example.org");
+  const plan = JSON.stringify(asked);
+  expect(plan).toContain("store.example.net");
+  expect(plan).not.toContain("••••");
+  const status = JSON.stringify((await harness.type("/site status demo")).result);
+  expect(status).toContain("store.example.net");
+  expect(status).not.toContain(token);
+  expect(harness.vault().scrub(`Europe/Berlin https://ping.example.net/shop ${token}`)).toBe(
+    "Europe/Berlin https://ping.example.net/shop ••••",
+  );
+});
+
+test("options in which an earlier release has stored its mask get a notice, until they are repaired", async () => {
+  const damage = { domains: ["xn--nvgaaa", "www.xn--nvgaaa"], php: { "date.timezone": "••••" } };
+  await harness.clusters().changeSite("demo", HostedSite.parse({ ...shop, ...damage }));
+  const listNotices = async () => JSON.stringify((await harness.ask("/notices list")).result);
+  const restart = async () => {
+    await harness.close();
+    await harness.reopen();
+    await harness.listen();
+  };
+  await restart();
+  await eventually(async () => expect(await listNotices()).toContain("options of shop are damaged"));
+
+  const repair = '/site change demo shop domains=shop.example.org php="date.timezone = Europe/Berlin"';
+  expect((await harness.type(repair)).result.ok).toBe(true);
+  await restart();
+  await eventually(async () => expect(await listNotices()).not.toContain("damaged"));
 });
