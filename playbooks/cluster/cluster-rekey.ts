@@ -1,3 +1,4 @@
+import { z } from "zod";
 import { addOutage } from "../steps/rollout/assess-rollout.ts";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
@@ -12,28 +13,34 @@ import {
   planExchange,
   rotateSecrets,
   loadClusterToRotate,
-  describeUnrotated,
+  planSiteKeys,
 } from "../node/steps/exchange-secrets.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { verifyRotation } from "../node/steps/verify-rotation.ts";
 
-/** Makes everything secret that was generated for a cluster anew, node by node, while it serves. */
+const reason = z
+  .enum(["compromised"])
+  .optional()
+  .describe("compromised: somebody broke in, so each site gets a new SITE_SECRET, too");
+
+/** Rotates the generated secrets of a cluster, node by node, while it serves. */
 export const clusterRekey = playbook({
   name: "cluster rekey",
-  summary: "Rotate all keys and passwords of a cluster, for instance after a break-in",
+  summary: "Rotate the keys and passwords of a cluster's nodes; sites keep the keys they encrypt with",
   access: "operator",
   hasSecrets: true,
   version: 3,
-  input: clusterInput,
+  input: clusterInput.extend({ reason }),
   risk: "outage",
-  plan: async (context, { cluster }) => planRekey(context, await loadClusterToRotate(context.services, cluster)),
+  plan: async (context, { cluster, reason: why }) =>
+    planRekey(context, await loadClusterToRotate(context.services, cluster), why !== undefined),
 
-  async run(run, { cluster: name }) {
+  async run(run, { cluster: name, reason: why }) {
     const cluster = await loadClusterToRotate(run.services, name);
     const result = await changeCluster(run, cluster, async (measure) => {
-      await rotateSecrets(run, cluster, measure);
+      await rotateSecrets(run, cluster, why !== undefined, measure);
       const isOwnBucket = (await run.services.vault.backups.read(name))?.region === null;
       const exception = isOwnBucket ? ", except for the key of your own backup bucket, which you must rotate" : "";
       return { done: `Rotated the secrets of ${name} and revoked the old ones${exception}` };
@@ -44,7 +51,7 @@ export const clusterRekey = playbook({
 });
 
 /** @throws OpsError `not_whole` unless both nodes of each pair are well: they change keys together */
-async function planRekey(context: PlanContext, cluster: Cluster): Promise<PlanDetails> {
+async function planRekey(context: PlanContext, cluster: Cluster, isCompromised: boolean): Promise<PlanDetails> {
   const { name } = cluster.blueprint;
   const findings = clusterConsistency(await observePatiently(context, cluster)).flatMap((row) => row.findings);
   if (!isFine(findings)) {
@@ -54,15 +61,18 @@ async function planRekey(context: PlanContext, cluster: Cluster): Promise<PlanDe
       hint: `See /inspect all ${name}; run the command again once it is healthy.`,
     });
   }
-  const made = `Rotates all generated keys and passwords of ${name}.`;
+  const made = `Rotates the keys and passwords of the nodes of ${name}, and the database passwords of its sites.`;
+  const siteKeys = await planSiteKeys(context, cluster, isCompromised);
   const rollout = await planExchange(context, cluster);
   return {
     summary: joinSentences(
       made,
       describeRekey(cluster),
+      siteKeys.note,
       await describePendingEdits(context.services, cluster, cluster.blueprint),
     ),
-    explanation: [describeUnrotated(cluster)],
+    explanation: [siteKeys.unrotated],
+    losses: siteKeys.losses,
     ...((await context.services.clusters.generations.list(name)).length > 0 && {
       warnings: [
         `Nonet can no longer log in to the retired machines afterwards: run /cluster export-retired ${name} first.`,

@@ -13,7 +13,7 @@ import {
   renewHostKey,
   rotateSecrets,
   loadClusterToRotate,
-  describeUnrotated,
+  planSiteKeys,
 } from "./steps/exchange-secrets.ts";
 import { verifyRotation } from "./steps/verify-rotation.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
@@ -68,7 +68,7 @@ export const nodeReplace = playbook({
       await tryCopy(run, cluster, node);
       await prepareServers(run, cluster, measure);
       await measure(node, () => withNodeInMaintenance(run, cluster, node, replace, "/node replace"));
-      if (why === "compromised") await rotateSecrets(run, cluster);
+      if (why === "compromised") await rotateSecrets(run, cluster, true);
       const done = `${node.name} was rebuilt and ${isDrained(node) ? "stays drained" : "is back in service"}`;
       return { done, fresh: [node], data: { node: node.name } };
     });
@@ -85,16 +85,22 @@ async function withNewSecrets(
   { summary, changes = [], ...plan }: PlanDetails,
 ): Promise<PlanDetails> {
   const hasToken = node.role === "admin";
+  const siteKeys = await planSiteKeys(context, cluster, true);
   return {
     ...plan,
-    summary: `${summary} Afterwards the keys and passwords of all nodes are rotated. ${describeRekey(cluster)}`,
+    summary: joinSentences(
+      `${summary} Afterwards the keys and passwords of all nodes are rotated.`,
+      describeRekey(cluster),
+      siteKeys.note,
+    ),
+    losses: [...(plan.losses ?? []), ...siteKeys.losses],
     warnings: listSentences(
       hasToken &&
         `Whoever was root here has the fencing token: revoke it at Linode first, and give Nonet another one (see ${docsPath("security.md")}).`,
     ),
     explanation: listSentences(
       ...(plan.explanation ?? []),
-      describeUnrotated(cluster),
+      siteKeys.unrotated,
       !hasToken && "The fencing token is on admin1 only, and stays.",
     ),
     changes: [...changes, ...(await planExchange(context, cluster)).changes],

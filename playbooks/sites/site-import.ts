@@ -1,3 +1,4 @@
+import { withKeysOfRemovedSite } from "./steps/removed-site-keys.ts";
 import { z } from "zod";
 import { ClusterName, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { siteDatabase, SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
@@ -79,7 +80,7 @@ const toArchive = ({ from, pages, database }: Input, isCopy: boolean) => ({
 });
 
 /** Replaces the content of a site with an archive, a copy or a stored version. */
-export const siteImport = playbook({
+const importSite = playbook({
   name: "site import",
   summary: "Import an existing site, or restore a copy",
   access: "operator",
@@ -251,3 +252,5 @@ async function describeSwitch(
   const database = version.database === "0" ? initialDatabase : `${initialDatabase}_${version.database}`;
   return `${await describeWrites(context, cluster, site, { time, database })}${files}`;
 }
+
+export const siteImport = withKeysOfRemovedSite(importSite);

@@ -10,7 +10,10 @@ import {
 } from "../../src/core/cluster/cluster.ts";
 import { isManagedInFile } from "../../src/core/cluster/configured-sites.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
-import { siteDatabase, SiteName } from "../../src/core/settings/hosted-site.ts";
+import { siteDatabase, SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
+import { completeSite } from "../../src/core/settings/site-app.ts";
+import type { Loss } from "../../src/core/run/loss.ts";
+import { dayMs } from "../../src/core/util/time-units.ts";
 import { desiredItem, type DesiredItem } from "../../src/core/cluster/operation.ts";
 import { nodeStep, playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
@@ -40,7 +43,7 @@ export const siteRemove = playbook({
   access: "admin",
   version: 2,
   input: z.object({ cluster: ClusterName, site: SiteName }),
-  // The copy has files and database, but not the stored settings, keys or earlier versions.
+  // Options, test copies and earlier versions are not kept with the copy.
   risk: riskOfLoss("replaces", 0),
 
   checkInput: (services, { cluster, site }) => refuseConfiguredSite({ services }, cluster, site),
@@ -54,12 +57,13 @@ export const siteRemove = playbook({
     );
     return {
       summary: joinSentences(
-        `Deletes files, database, system user and stored settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Stored settings, keys, test copies and earlier releases and versions cannot be restored; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`,
+        `Deletes files, database and system user of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. A copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import, and with it its stored settings, SITE_SECRET and APP_KEY. Its options, test copies and earlier releases and versions cannot be restored.`,
         further.length > 0 &&
           `Also deletes its further ${formatDatabases(further)}; a dump of each stays as long as the copy.`,
         rollout.note,
       ),
-      impact: addOutage(rollout, `${wanted} goes offline, and its live data is deleted.`).impact,
+      impact: addOutage(rollout, `${wanted} goes offline.`).impact,
+      losses: listLosses(site),
       changes: [...siteChanges(cluster, wanted, { field: "served", have: "yes", want: "no" }), ...rollout.changes],
     };
   },
@@ -74,13 +78,33 @@ export const siteRemove = playbook({
 
     await run.step({ name: "forget", title: `Remove ${site} from the blueprint` }, async () => {
       await clusters.removeSite(name, site);
-      await vault.forgetSite(name, site);
+      // The copy stays until the end of its last day.
+      const until = Date.parse(copyStaysUntil(run.services)) + dayMs;
+      await vault.removedSites.remove(name, site, { copy: packed.file, until });
       return { sentence: `Removed ${site} from the configuration of all nodes.`, changed: 1 };
     });
 
     return updateSites(run, name, { finish: () => deleteData(run, before, site, packed) });
   },
 });
+
+/** What leaves the cluster with a site. Its copy brings back the files and rows, the stored settings and the first two keys. */
+function listLosses(removed: HostedSite): Loss[] {
+  const { name: site, cron, workers, app, source } = completeSite(removed);
+  const keys = [
+    "SITE_SECRET",
+    ...(app === "laravel" ? ["APP_KEY"] : []),
+    ...(source ? ["deploy key", "webhook secret"] : []),
+  ];
+  return [
+    { kind: "rows", site, hasFurtherDatabases: true },
+    { kind: "files", site },
+    ...keys.map((name): Loss => ({ kind: "key", site, name })),
+    ...[...cron, ...workers].map(({ run }): Loss => ({ kind: "job", site, name: run.join(" ") })),
+    ...["options", ".env"].map((name): Loss => ({ kind: "setting", site, name })),
+    { kind: "copy", site, name: "the test copies, earlier releases and versions" },
+  ];
+}
 
 const Removal = z.object({
   keptOn: z.string().optional(),

@@ -6,6 +6,7 @@ import { availability } from "../background/availability/feature.ts";
 import { hosting } from "../background/hosting/feature.ts";
 import { maskedOptions } from "../background/masked-options/feature.ts";
 import { nights } from "../background/nights/feature.ts";
+import { removedSites } from "../background/removed-sites/feature.ts";
 import { retirement } from "../background/region/feature.ts";
 import type { Feature } from "../background/feature.ts";
 
@@ -20,4 +21,5 @@ export const features: readonly Feature[] = [
   comparison,
   retirement,
   maskedOptions,
+  removedSites,
 ];

@@ -4,6 +4,7 @@ import {
   sitePassword,
   sitePushSecret,
   siteSecret,
+  previousSiteSecret,
   type ClusterSecrets,
   type GeneratedSecrets,
 } from "../core/cluster/secrets.ts";
@@ -26,6 +27,9 @@ export const StoredSecrets = z.object({
   /** Missing in secrets that an earlier version generated. */
   siteKey: secret.optional(),
   removedSites: z.record(z.string(), z.int()).optional(),
+  siteSecretKey: secret.optional(),
+  previousSiteSecretKey: secret.optional(),
+  inheritedSecrets: z.record(z.string(), z.int()).optional(),
   drbdSecret: secret,
   corosyncKey: perPair(secret),
   pacemakerKey: perPair(secret),
@@ -41,14 +45,13 @@ export const StoredSecrets = z.object({
 export type StoredSecrets = z.infer<typeof StoredSecrets>;
 
 /** The secrets of sites, which come from a stored key. It is missing before the first site is hosted. */
-export const listSiteSecrets = (
-  { siteKey, removedSites }: Pick<StoredSecrets, "siteKey" | "removedSites">,
-  sites: readonly string[],
-): Secret<string>[] =>
+export const listSiteSecrets = ({ siteKey, ...secrets }: StoredSecrets, sites: readonly string[]): Secret<string>[] =>
   siteKey === undefined
     ? []
     : sites.flatMap((site) =>
-        [sitePassword, siteSecret, sitePushSecret].map((make) => make({ siteKey, removedSites }, site)),
+        [sitePassword, siteSecret, sitePushSecret, previousSiteSecret].flatMap(
+          (make) => make({ ...secrets, siteKey }, site) ?? [],
+        ),
       );
 
 /** The certificate library takes longer to load than most commands, and is needed once for each cluster. */

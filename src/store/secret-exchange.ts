@@ -1,3 +1,4 @@
+import { z } from "zod";
 import type { ExchangePhase, SecretExchange } from "../core/run/services.ts";
 import type { GeneratedSecrets, KeyPair } from "../core/cluster/secrets.ts";
 import type { Entry, SecretRows } from "./secret-rows.ts";
@@ -26,14 +27,16 @@ export function openSecretExchange(rows: SecretRows, generate: Generators): Secr
   return {
     phase: async (cluster) => phaseOf((await rows.list(cluster)).map(({ name }) => name)),
     sample: generate.secrets,
-    async prepare(cluster) {
+    renewsSiteSecrets: async (cluster) =>
+      isRenewing(new Map((await rows.list(cluster)).map(({ name, value }) => [name, value]))),
+    async prepare(cluster, isCompromised = false) {
       const [secrets, shared] = await Promise.all([generate.secrets(cluster), generate.botKey()]);
       await rows.change(cluster, (stored) => {
         if (phaseOf(stored.keys()) === "replaced") throw new Error(`the last exchange of ${cluster} is not finished`);
         const hosts = [...stored.keys()].filter((name) => name.startsWith(hostKeyPrefix));
         return [
           ...(stored.has("bot-key") ? [] : [["bot-key", shared] as const]),
-          [`${next}secrets`, secrets],
+          [`${next}secrets`, { ...secrets, ...carryOver(stored, secrets, isCompromised) }],
           ...["bot-key", ...hosts].map((name) => [`${next}${name}`, generate.keyPair()] as const),
         ];
       });
@@ -61,6 +64,33 @@ export function openSecretExchange(rows: SecretRows, generate: Generators): Secr
       }),
     renewHostKey: (cluster, node) => rows.change(cluster, () => hostKeyEntries(node, generate.keyPair())),
   };
+}
+
+/** The part of the stored secrets that decides each `SITE_SECRET`. */
+const SiteSecretSource = z
+  .object({
+    siteKey: z.string(),
+    siteSecretKey: z.string(),
+    previousSiteSecretKey: z.string(),
+    removedSites: z.unknown(),
+    inheritedSecrets: z.unknown(),
+  })
+  .partial()
+  .default({});
+
+function isRenewing(stored: ReadonlyMap<string, unknown>): boolean {
+  const [coming, current, former] = [next, "", previous].map((at) =>
+    SiteSecretSource.parse(stored.get(`${at}secrets`)),
+  );
+  const other = coming?.siteSecretKey ?? former?.siteSecretKey ?? former?.siteKey;
+  return other !== undefined && other !== (current?.siteSecretKey ?? current?.siteKey);
+}
+
+/** What the next secrets take from the current ones, so that sites can still read what they have encrypted. */
+function carryOver(stored: ReadonlyMap<string, unknown>, generated: GeneratedSecrets, isCompromised: boolean): object {
+  const { siteKey, siteSecretKey = siteKey, ...rest } = SiteSecretSource.parse(stored.get("secrets"));
+  if (!isCompromised && !isRenewing(stored)) return { ...rest, siteSecretKey };
+  return { ...rest, siteSecretKey: generated.siteKey, previousSiteSecretKey: siteSecretKey };
 }
 
 // Nobody may pass for the new machine with what was copied from the old one.

@@ -7,7 +7,7 @@ import { completeSecrets, listSiteSecrets, loadGenerator, StoredKeyPair, StoredS
 import type { MasterKey } from "./key.ts";
 import { hasFullLength, newKeyPair, openLoginKeys } from "./login-keys.ts";
 import { currentName, deployKeyPrefix, hostKeyPrefix, openSecretExchange } from "./secret-exchange.ts";
-import { forgetSite } from "./removed-site.ts";
+import { openRemovedSites, removedPrefix, StoredRemoval } from "./removed-site.ts";
 import { openSealedTexts } from "./sealed-texts.ts";
 import { openSecretRows, type SecretRows, secret } from "./secret-rows.ts";
 import {
@@ -37,6 +37,7 @@ function schemaOf(stored: string): z.ZodType {
   if (["bot-key", hostKeyPrefix, deployKeyPrefix].some((known) => name.startsWith(known))) return StoredKeyPair;
   if (name.startsWith(accountName)) return StoredAccount;
   if (name.startsWith(certificateName)) return StoredCertificate;
+  if (name.startsWith(removedPrefix)) return StoredRemoval;
   if (name === backupName) return StoredBackupAccess;
   if (name === idleBackupName) return StoredIdleBackups;
   return ["totp/", "address/", applicationKeyPrefix].some((known) => name.startsWith(known)) ? secret : z.unknown();
@@ -127,7 +128,7 @@ export async function openVault(
     deployKey: (cluster, site) => keyPair(cluster, `${deployKeyPrefix}${site}`),
     knownHostKeys: (cluster) => listHostKeys(rows, cluster),
     ...openLoginKeys(rows, readKeyPair, sharedKey),
-    forgetSite: (cluster, site) => forgetSite(rows, cluster, site),
+    removedSites: openRemovedSites(rows, now),
     forget: async (cluster) => {
       // Restored sites need their passwords, keys and settings.
       if (cluster === bot || (await load(cluster, backupName)) !== undefined) return;
@@ -176,6 +177,8 @@ async function rememberStored(
   for (const { cluster, name, value } of await rows.list(of)) {
     remember(known, schemaOf(name).parse(value));
     if (name.startsWith(settingsPrefix)) hideSettings(known, secret.parse(value));
+    const { settings } = name.startsWith(removedPrefix) ? StoredRemoval.parse(value) : {};
+    if (settings !== undefined) hideSettings(known, settings);
     if (currentName(name) !== "secrets") continue;
     remember(known, listSiteSecrets(StoredSecrets.parse(value), (await served(cluster)).sites));
   }

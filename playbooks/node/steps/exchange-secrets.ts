@@ -13,6 +13,7 @@ import type { Rollout } from "../../steps/rollout/assess-rollout.ts";
 import { changeInTurn } from "../../steps/rollout/change-in-turn.ts";
 import { planRollout } from "../../steps/rollout/plan-rollout.ts";
 import { listServingNodes } from "../../steps/rollout/roll-out.ts";
+import type { Loss } from "../../../src/core/run/loss.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { nodeStep, runInSequence, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { exchangePhases, type Services } from "../../../src/core/run/services.ts";
@@ -35,12 +36,20 @@ import { waitForCheck } from "../../steps/wait-until-true.ts";
 import { docsPath } from "../../../src/core/command/command-line.ts";
 import { withStepSuffix } from "../../steps/steps-of-node.ts";
 
-/** Rotates all that Nonet has generated for a cluster. The run ends with `verifyRotation`. */
-export async function rotateSecrets(run: Run, cluster: Cluster, measure?: Measure): Promise<void> {
+/** `renewed` is `replaced`, with a new `SITE_SECRET`. */
+const LastExchange = z.enum([...exchangePhases, "renewed"]);
+
+/** Rotates what Nonet has generated for a cluster; `SITE_SECRET` only after a break-in. The run ends with `verifyRotation`. */
+export async function rotateSecrets(
+  run: Run,
+  cluster: Cluster,
+  isCompromised: boolean,
+  measure?: Measure,
+): Promise<void> {
   // A node that missed the rotation would keep the old keys, and lock Nonet out.
   const drained = listDrained(cluster);
   for (const node of drained) await bringUpToDate(withStepSuffix(run, ` to rotate ${node.name}`), cluster, node);
-  const exchange = () => exchangeSecrets(run, cluster);
+  const exchange = () => exchangeSecrets(run, cluster, isCompromised);
   await (measure?.(undefined, exchange) ?? exchange());
   await rotateBackupKeys(run, cluster);
   for (const node of drained) await keepState(run, cluster, node);
@@ -58,20 +67,22 @@ export async function loadClusterToRotate(services: Services, name: string): Pro
  * Makes all generated secrets of a cluster anew while it serves: what is asked accepts both values before anybody uses the new
  * one, and only the new one once all do. How far it is, is stored, so an exchange that failed is finished by the next one.
  */
-async function exchangeSecrets(run: Run, cluster: Cluster): Promise<void> {
+async function exchangeSecrets(run: Run, cluster: Cluster, isCompromised: boolean): Promise<void> {
   const { exchange } = run.services.vault;
   const { name } = cluster.blueprint;
-  const step = { name: "last exchange", title: "Check for an unfinished rotation", value: z.enum(exchangePhases) };
+  const step = { name: "last exchange", title: "Check for an unfinished rotation", value: LastExchange };
   const phase = await run.step(step, async () => {
     const value = await exchange.phase(name);
     const sentence =
       value === "replaced" ? "The last rotation is unfinished; finishing it first." : "No rotation is unfinished.";
-    return { sentence, value };
+    const isRenewed = value === "replaced" && (await exchange.renewsSiteSecrets(name));
+    return { sentence, value: isRenewed ? ("renewed" as const) : value };
   });
-  if (phase === "replaced") await finishExchange(run, cluster, "last ");
+  if (phase === "replaced" || phase === "renewed") await finishExchange(run, cluster, "last ");
   await run.step({ name: "prepare secrets", title: "Generate new secrets" }, async () => {
     await run.services.clusters.markApplied(cluster.blueprint);
-    await exchange.prepare(name);
+    // A second new SITE_SECRET would push out the former one, which sites still need.
+    await exchange.prepare(name, isCompromised && phase !== "renewed");
     return { sentence: "Stored the new secrets; no node uses them yet.", changed: 1 };
   });
   await applyInTurns(run, cluster, [...pairRoles, "admin"], {
@@ -257,5 +268,26 @@ export const describeRekey = (cluster: Cluster): string =>
     hasSftp(cluster) && "SFTP clients will warn of a new host key, which /site status shows.",
   );
 
-export const describeUnrotated = (cluster: Cluster): string =>
-  `Not rotated: tokens for Linode and chats, ${cluster.blueprint.mail ? "the mail relay's password, " : ""}settings of sites, Laravel's APP_KEY, and people's one-time codes (see ${docsPath("security.md")}).`;
+/** The keys that sites lose by a rotation, and the sentences of its plan about them. */
+export async function planSiteKeys({ services }: PlanContext, cluster: Cluster, isCompromised: boolean) {
+  const { name, sites } = cluster.blueprint;
+  const isRenewed = isCompromised || (await services.vault.exchange.renewsSiteSecrets(name));
+  const hasPrevious = isCompromised && (await services.vault.secrets(name)).previousSiteSecretKey !== undefined;
+  const losses = sites.flatMap(({ name: site, source }) =>
+    [
+      ...(isRenewed ? ["SITE_SECRET"] : []),
+      ...(hasPrevious ? ["SITE_SECRET_PREVIOUS"] : []),
+      ...(source === undefined ? [] : ["deploy key", "webhook secret"]),
+    ].map((key): Loss => ({ kind: "key", site, name: key })),
+  );
+  const renewal =
+    "Each site gets a new SITE_SECRET, which signs its visitors out. To read what it has encrypted, it has the former value in SITE_SECRET_PREVIOUS.";
+  return {
+    losses,
+    note: isRenewed && sites.length > 0 ? renewal : "",
+    unrotated: describeUnrotated(cluster, isRenewed),
+  };
+}
+
+const describeUnrotated = (cluster: Cluster, isRenewed: boolean): string =>
+  `Not rotated: tokens for Linode and chats, ${cluster.blueprint.mail ? "the mail relay's password, " : ""}settings of sites, ${isRenewed ? "" : "SITE_SECRET, "}Laravel's APP_KEY, and people's one-time codes (see ${docsPath("security.md")}).`;

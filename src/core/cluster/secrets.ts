@@ -55,6 +55,12 @@ export interface GeneratedSecrets {
   readonly siteKey: Secret<string>;
   /** How often a site of a name was removed: the next one of that name gets other passwords. */
   readonly removedSites?: Readonly<Record<string, number>> | undefined;
+  /** The key from which each `SITE_SECRET` comes, which a rotation keeps. Until the first one, it is `siteKey`. */
+  readonly siteSecretKey?: Secret<string> | undefined;
+  /** That key before the last break-in. */
+  readonly previousSiteSecretKey?: Secret<string> | undefined;
+  /** Sites that have the `SITE_SECRET` of a removed one, with its generation. */
+  readonly inheritedSecrets?: Readonly<Record<string, number>> | undefined;
   readonly drbdSecret: Secret<string>;
   /** Base64 of 256 random bytes, one per pair. */
   readonly corosyncKey: Record<PairRole, Secret<string>>;
@@ -84,9 +90,23 @@ function deriveSecret({ siteKey, removedSites }: SiteSecrets, site: string, purp
 /** The password of a hosted site's account at the databases. */
 export const sitePassword = (secrets: SiteSecrets, site: string): Secret<string> => deriveSecret(secrets, site);
 
-/** A secret for pages of a hosted site, such as those that sign sessions. */
-export const siteSecret = (secrets: SiteSecrets, site: string): Secret<string> =>
-  deriveSecret(secrets, site, " secret");
+type Generations = Pick<GeneratedSecrets, "removedSites" | "inheritedSecrets">;
+type LastingSecrets = SiteSecrets & Generations & Pick<GeneratedSecrets, "siteSecretKey" | "previousSiteSecretKey">;
+
+/** Tells apart the `SITE_SECRET` of sites that have had the same name: 0 is that of the first. */
+export const findSecretGeneration = ({ removedSites, inheritedSecrets }: Generations, site: string): number =>
+  Object.entries({ ...removedSites, ...inheritedSecrets }).find(([name]) => name === site)?.[1] ?? 0;
+
+const deriveSiteSecret = (siteKey: Secret<string>, secrets: Generations, site: string): Secret<string> =>
+  deriveSecret({ siteKey, removedSites: { [site]: findSecretGeneration(secrets, site) } }, site, " secret");
+
+/** `SITE_SECRET`, with which a hosted site signs and encrypts. It changes only after a break-in. */
+export const siteSecret = (secrets: LastingSecrets, site: string): Secret<string> =>
+  deriveSiteSecret(secrets.siteSecretKey ?? secrets.siteKey, secrets, site);
+
+/** Its value before the last break-in, if there was one. */
+export const previousSiteSecret = (secrets: LastingSecrets, site: string): Secret<string> | undefined =>
+  secrets.previousSiteSecretKey && deriveSiteSecret(secrets.previousSiteSecretKey, secrets, site);
 
 /** With it the repository of a hosted site signs what it says about pushes. */
 export const sitePushSecret = (secrets: SiteSecrets, site: string): Secret<string> =>

@@ -102,8 +102,10 @@ export interface SecretExchange {
   phase(cluster: string): Promise<ExchangePhase>;
   /** Secrets like the next ones, which are stored nowhere: a plan finds out with them what a rotation changes. */
   sample(cluster: string): Promise<GeneratedSecrets>;
-  /** Generates the next secrets. @throws Error while the previous ones are still kept */
-  prepare(cluster: string): Promise<void>;
+  /** Whether an unfinished exchange gives sites another `SITE_SECRET`. The next one goes on with that. */
+  renewsSiteSecrets(cluster: string): Promise<boolean>;
+  /** Generates the next secrets; `SITE_SECRET` only after a break-in. @throws Error while the previous ones are still kept */
+  prepare(cluster: string, isCompromised?: boolean): Promise<void>;
   /** The next secrets become the current ones. */
   replace(cluster: string): Promise<void>;
   /** Deletes the previous secrets. */
@@ -120,6 +122,21 @@ export interface SiteSettings {
   save(cluster: string, site: string, text: Secret<string> | null): Promise<void>;
   /** A key with which a site encrypts: made once, because what it has encrypted is lost without it. */
   applicationKey(cluster: string, site: string): Promise<Secret<string>>;
+}
+
+/** Keeps `SITE_SECRET`, the application's key and the settings of a removed site for its copy. Each call may be repeated. */
+export interface RemovedSites {
+  /** Puts them aside until a time, in milliseconds since 1970. A later site of that name gets other ones, and other passwords. */
+  remove(cluster: string, site: string, kept: { readonly copy: string; readonly until: number }): Promise<void>;
+  /** `null` unless they are kept for this copy. */
+  find(
+    cluster: string,
+    site: string,
+    copy: string,
+  ): Promise<{ readonly generation: number; readonly hasApplicationKey: boolean } | null>;
+  /** Gives them to the site that has the name now. Settings that it has already stay. */
+  restore(cluster: string, site: string, copy: string): Promise<void>;
+  deleteExpired(cluster: string): Promise<void>;
 }
 
 /** Addresses that let whoever knows them fetch a whole site. */
@@ -147,6 +164,7 @@ export interface Vault {
   readonly exchange: SecretExchange;
   readonly sites: SiteCertificates;
   readonly siteSettings: SiteSettings;
+  readonly removedSites: RemovedSites;
   readonly archiveAddresses: ArchiveAddresses;
   readonly backups: BackupAccessStore;
   secrets(cluster: string): Promise<ClusterSecrets>;
@@ -165,8 +183,6 @@ export interface Vault {
    * it could not be read.
    */
   configuredFile(cluster: string, site?: string): Secret<string> | null;
-  /** Deletes the settings and the deploy key of a removed site. A later one of its name gets other passwords. */
-  forgetSite(cluster: string, site: string): Promise<void>;
   /** Deletes the secrets and host keys of a cluster, unless it has backups: without them its sites could not come back. */
   forget(cluster: string): Promise<void>;
 }

@@ -84,7 +84,7 @@ onBothStores((stores) => {
     await state.vault.exchange.prepare("demo");
     const shop = await readSite("shop");
     const blog = await readSite("blog");
-    await state.vault.forgetSite("demo", "shop");
+    await state.vault.removedSites.remove("demo", "shop", { copy: "shop.tar.gz", until: Date.now() + 60_000 });
     await state.close();
     state = await open(place);
     const next = await readSite("shop");
@@ -92,8 +92,7 @@ onBothStores((stores) => {
     expect(next.filter((value) => shop.includes(value))).toEqual([]);
     expect(await readSite("blog")).toEqual(blog);
     expect(await state.vault.siteSettings.read("demo", "shop")).toBeNull();
-    // What the copy of the site holds may be encrypted with it.
-    expect(await state.vault.siteSettings.applicationKey("demo", "shop")).toEqual(applicationKey);
+    expect((await state.vault.siteSettings.applicationKey("demo", "shop")).reveal()).not.toBe(applicationKey.reveal());
     await state.close();
   });
 });

@@ -258,8 +258,8 @@ test("a site is removed with a copy that brings it back, and the next one of its
   expect(removed.text).toContain(`run /site import demo blog ${copy}`);
   expect(await listSites()).toEqual(["shop"]);
   expect((await ended("/site add demo blog blog.example.org wordpress")).ok).toBe(true);
-  expect((await ended(`/site import demo blog ${copy}`)).ok).toBe(true);
   const after = await readSecrets();
+  expect((await ended(`/site import demo blog ${copy}`)).ok).toBe(true);
   expect(new Set([...before, ...after]).size).toBe(8);
 });
 

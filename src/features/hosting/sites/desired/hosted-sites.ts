@@ -3,7 +3,7 @@ import type { Stage } from "../../../../core/cluster/converge.ts";
 import { siteDatabase, siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import { Secret } from "../../../../core/util/secret.ts";
-import { sitePassword, siteSecret, type ClusterSecrets } from "../../../../core/cluster/secrets.ts";
+import { sitePassword, siteSecret, previousSiteSecret, type ClusterSecrets } from "../../../../core/cluster/secrets.ts";
 import { buildsAssets } from "../../../../core/settings/site-app.ts";
 import { apt } from "../../../../cluster/machine/ops/apt.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
@@ -45,12 +45,13 @@ const releaseTimer = timerItems("nonet-releases", {
 
 /** Environment variables for the pages, jobs and commands of a site. */
 function renderEnvironment({ floating }: Cluster, secrets: ClusterSecrets, site: HostedSite): Secret<string> {
+  const previous = previousSiteSecret(secrets, site.name);
   return new Secret(`DB_HOST=${floating.db.address}
 DB_DATABASE=${siteDatabase(site)}
 DB_USERNAME=${siteDatabase(site)}
 DB_PASSWORD=${sitePassword(secrets, site.name).reveal()}
 SITE_SECRET=${siteSecret(secrets, site.name).reveal()}
-`);
+${previous === undefined ? "" : `SITE_SECRET_PREVIOUS=${previous.reveal()}\n`}`);
 }
 
 /** Stages that prepare a web server for hosted sites. They do not need the storage. */

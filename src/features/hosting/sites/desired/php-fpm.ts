@@ -58,7 +58,7 @@ export const siteSocket = ({ name }: Pick<HostedSite, "name">, subfolder = ""): 
 export const singleSiteSocket = siteSocket({ name: singleSitePoolName });
 
 /** Variables of the site's environment file that PHP can read. */
-const passedVariables = ["DB_HOST", "DB_DATABASE", "DB_USERNAME", "DB_PASSWORD", "SITE_SECRET"];
+const passedVariables = ["DB_HOST", "DB_DATABASE", "DB_USERNAME", "DB_PASSWORD", "SITE_SECRET", "SITE_SECRET_PREVIOUS"];
 
 /** No unit watches this file, because it changes with other sites. A pool reads it whenever it starts next. */
 const locateIdleWorkers = ({ name }: Pick<HostedSite, "name">): string => `${configFolder}/site-${name}-idle.conf`;

@@ -1,0 +1,111 @@
+import { nodesWith } from "../../../src/core/cluster/cluster.ts";
+import { findSecretGeneration } from "../../../src/core/cluster/secrets.ts";
+import type { Loss } from "../../../src/core/run/loss.ts";
+import type { Plan } from "../../../src/core/run/plan.ts";
+import type { HelpfulResult, PlanContext, Playbook, Run } from "../../../src/core/run/playbook.ts";
+import { phasesThatDiffer } from "../../../src/roles/exchange.ts";
+import { joinLines, joinSentences } from "../../steps/join-text.ts";
+import { loadAppliedCluster } from "../../steps/load-cluster.ts";
+import { recordMisses } from "../../steps/rollout/missed-changes.ts";
+import { planRollout, type StagesOf } from "../../steps/rollout/plan-rollout.ts";
+import { rollOut } from "../../steps/rollout/roll-out.ts";
+import { deployAgain, findSite, siteChanges } from "./site-releases.ts";
+
+interface Import {
+  readonly cluster: string;
+  readonly site: string;
+  readonly from: string;
+  readonly mode?: "preview" | undefined;
+}
+
+interface ImportPlaybook extends Omit<Playbook<Import>, "input" | "run"> {
+  run(run: Run, input: Import): Promise<HelpfulResult>;
+}
+
+const field = "keys and settings";
+
+/** All on a web server that depends on the `SITE_SECRET` of one site; with `generation`, as it will be then. */
+const listSecretStages =
+  (site: string, generation?: number): StagesOf =>
+  (cluster, node, secrets) => {
+    const withGeneration = (own: number) => ({
+      ...secrets,
+      inheritedSecrets: { ...secrets.inheritedSecrets, [site]: own },
+    });
+    const wanted = generation ?? findSecretGeneration(secrets, site);
+    return phasesThatDiffer(cluster, node, withGeneration(wanted), withGeneration(wanted + 1)).flatMap(
+      ({ stages }) => stages,
+    );
+  };
+
+async function addKeys(context: PlanContext, { cluster: name, site, from, mode }: Import, plan: Plan): Promise<Plan> {
+  const { vault } = context.services;
+  const kept = await vault.removedSites.find(name, site, from);
+  if (kept === null || plan.changes.length === 0) return plan;
+  if (mode === "preview") {
+    const warning = `The preview has the keys and settings of today's ${site}, also after it goes live. To get those of the copy, import it without “preview”.`;
+    return { ...plan, warnings: [...(plan.warnings ?? []), warning] };
+  }
+
+  const cluster = await loadAppliedCluster(context.services, name);
+  const stagesOf = listSecretStages(site, kept.generation);
+  const rollout = await planRollout(context, {
+    cluster,
+    nodes: nodesWith(cluster, "web"),
+    stagesOf,
+    sparesNodesOut: true,
+  });
+  const isOther = findSecretGeneration(await vault.secrets(name), site) !== kept.generation;
+  const replaced = isOther ? ["SITE_SECRET", ...(kept.hasApplicationKey ? ["APP_KEY"] : [])] : [];
+  return {
+    ...plan,
+    summary: joinSentences(
+      plan.summary,
+      `Then ${site} gets back the keys and settings that it had when it was removed; settings that it has now stay.`,
+    ),
+    losses: [...(plan.losses ?? []), ...replaced.map((key): Loss => ({ kind: "key", site, name: key }))],
+    changes: [
+      ...plan.changes,
+      ...siteChanges(cluster, site, { field, have: "as they are", want: `those of ${from}` }),
+      ...rollout.changes,
+    ],
+  };
+}
+
+async function restoreKeys(
+  run: Run,
+  { cluster: name, site, from }: Import,
+  result: HelpfulResult,
+): Promise<HelpfulResult> {
+  await run.step({ name: "restore keys", title: `Restore the keys and settings of ${site}` }, async () => {
+    await run.services.vault.removedSites.restore(name, site, from);
+    return { sentence: "Stored those that it had when it was removed.", changed: 1 };
+  });
+  const cluster = await loadAppliedCluster(run.services, name);
+  await recordMisses(run, cluster);
+  await rollOut(run, cluster, {
+    name: "keys",
+    title: "Set SITE_SECRET",
+    stagesOf: listSecretStages(site),
+    roles: ["web"],
+  });
+
+  const hosted = findSite(cluster, site);
+  if (hosted.source === undefined) return result;
+  const text = joinLines(result.text, `The next release of ${site} gets the keys and settings of the copy.`);
+  return { ...result, text, next: [deployAgain(cluster, hosted), ...(result.next ?? [])] };
+}
+
+/** Has the import of a removed site's copy give back its keys and settings, without which it could not read what it has encrypted. */
+export const withKeysOfRemovedSite = <P extends ImportPlaybook>(importing: P): P => ({
+  ...importing,
+  async plan(context: PlanContext, wanted: Import) {
+    if (importing.plan === undefined) throw new TypeError(`${importing.name} has no plan`);
+    return addKeys(context, wanted, await importing.plan(context, wanted));
+  },
+  async run(run: Run, wanted: Import) {
+    const result = await importing.run(run, wanted);
+    const isPlanned = run.coverage?.plan?.changes.some(({ changes }) => changes.some((one) => one.field === field));
+    return result.ok && isPlanned === true ? restoreKeys(run, wanted, result) : result;
+  },
+});
