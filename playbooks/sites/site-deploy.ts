@@ -80,10 +80,7 @@ export const siteDeploy = playbook({
       summary,
       impact: "No outage expected. Visitors get the new release from all web servers at once.",
       ...(described.warnings.length > 0 && { warnings: described.warnings }),
-      explanation: listSentences(
-        ...described.explanation,
-        site.app !== "static" && describeSafetyCopy(context.services, site),
-      ),
+      explanation: listSentences(...described.explanation, site.app !== "static" && describeSafetyCopy(context, site)),
       input: {
         cluster: input.cluster,
         site: site.name,

@@ -36,7 +36,7 @@ export const siteRun = playbook({
     const site = findSite(await loadCluster(context.services, name), wanted);
     const { words, effect } = findCommand(name, site, command);
     const text = words.join(" ");
-    const safetyCopy = effect === "may delete" ? ` ${describeSafetyCopy(context.services, site)}` : "";
+    const safetyCopy = effect === "may delete" ? ` ${describeSafetyCopy(context, site)}` : "";
     const change = { field: "run", have: null, want: text };
     return {
       summary: `Runs ${text} in the code folder of ${site.name}, on one web server.${safetyCopy}`,

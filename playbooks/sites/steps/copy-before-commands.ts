@@ -5,14 +5,14 @@ import { isUnreachable, toFailure } from "../../../src/core/util/errors.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { formatMoment, ownZone } from "../../../src/core/util/moment.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
-import type { Run } from "../../../src/core/run/playbook.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { copyDays, riskOfLoss } from "../../../src/core/run/risk-of-loss.ts";
-import type { Services } from "../../../src/core/run/services.ts";
+import { dayMs } from "../../../src/core/util/time-units.ts";
 import { copyPath } from "../../../src/features/hosting/sites/ops/site-copy.ts";
 import { copiedFiles } from "../../../src/features/hosting/sites/ops/site-files-copy.ts";
 import { versionLink } from "../../../src/features/hosting/sites/ops/site-version.ts";
 import { describeFurtherDumps, type SiteDatabases } from "./further-databases.ts";
-import { copyStaysUntil, packWithAllDatabases } from "./site-copies.ts";
+import { packWithAllDatabases } from "./site-copies.ts";
 import { changeStorage } from "./site-versions.ts";
 import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
@@ -24,9 +24,10 @@ export const nameTime = (time: number): string =>
 export const nameSafetyCopy = (time: string): string => `before-${time}.sql.gz`;
 
 /** Sentences for a plan: what is copied before the commands of a site run, and how to restore it. */
-export function describeSafetyCopy(services: Services, { source }: HostedSite): string {
+export function describeSafetyCopy({ services, startTime }: PlanContext, { source }: HostedSite): string {
   const files = source === undefined ? "files" : "shared folders";
-  const expiry = copyStaysUntil(services, copyDays.beforeCommands);
+  const copiedAt = startTime?.at ?? services.clock.now();
+  const expiry = new Date(copiedAt + copyDays.beforeCommands * dayMs).toISOString().slice(0, 10);
   return `Its database and ${files} are copied first: until ${expiry}, a command on the card restores them. If there is no space for the copy, two people must approve.`;
 }
 

@@ -5,6 +5,12 @@ export const copyDays = { beforeCommands: 7, beforeReplacement: 30 } as const;
 const longEnough = 7;
 
 /**
+ * A safety copy may be deleted once it is more than this many whole days old. Its plan names a date in UTC, and that day ends
+ * up to 12 hours later for the person who reads it.
+ */
+export const safetyCopyMaxAgeDays = copyDays.beforeCommands + 1;
+
+/**
  * How many people approve what changes a site follows from what cannot be put back: by what it may do at worst to pages, database and
  * uploads, and by whether a whole copy of them exists from before.
  */

@@ -88,7 +88,8 @@ describe.runIf(["mariadbd", "mariadb-backup", "php"].every(present))("7 MB of ro
   test("push out only expired dumps, and none in vain", async () => {
     addDump(1, mb, 20);
     addDump(2, mb / 2, 10);
-    addDump(3, 1.5 * mb, 6);
+    // West of Greenwich, the last day of its week has not ended.
+    addDump(3, 1.5 * mb, 8.4);
     await expect(copyWithin(0)).rejects.toMatchObject({ stderr: expect.stringContaining("needs about") });
     const storage = join(pair.root, "storage");
     mkdirSync(join(storage, "sites/shop/files"), { recursive: true });

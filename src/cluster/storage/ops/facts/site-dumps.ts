@@ -1,6 +1,6 @@
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
-import { copyDays } from "../../../../core/run/risk-of-loss.ts";
+import { safetyCopyMaxAgeDays } from "../../../../core/run/risk-of-loss.ts";
 import { siteDatabase } from "../../../../core/settings/hosted-site.ts";
 import { completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 
@@ -31,7 +31,7 @@ export const siteDumps = (storage: string): Fact<readonly SiteDumps[]> => ({
   version=\${version##*-}
   case $version in '' | *[!0-9]*) version=0 ;; esac
   find ${storage}/sites/.copies/"$site" -maxdepth 1 -name 'before-*.sql.gz' \
-    '(' -mtime +${copyDays.beforeCommands} -printf '%f %s %s\n' -o -printf '%f %s 0\n' ')' 2>/dev/null | sort |
+    '(' -mtime +${safetyCopyMaxAgeDays} -printf '%f %s %s\n' -o -printf '%f %s 0\n' ')' 2>/dev/null | sort |
     awk -v start="$site $version" '{ newest = $2; expired += $3 } END { printf "%s %.0f %.0f\n", start, newest, expired }'
 done
 echo complete`,

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { SiteName } from "../../../../core/settings/hosted-site.ts";
 import { readShellFunctions } from "../../../../core/cluster/node-program.ts";
-import { copyDays } from "../../../../core/run/risk-of-loss.ts";
+import { safetyCopyMaxAgeDays } from "../../../../core/run/risk-of-loss.ts";
 import { includeScript, runScript, sh, type Script } from "../../../../core/cluster/shell.ts";
 import { nonEmptyLines } from "../../../../core/cluster/unreadable-fact.ts";
 import { Path } from "../../../../cluster/machine/ops/file.ts";
@@ -73,7 +73,7 @@ function writePart(path: string, command: readonly string[]): Script {
 tables=$(run ${measureTables})
 # The site's own options for the client may change what it prints.
 case $tables in '' | *[!0-9]*) tables=0 ;; esac
-keep_safety_dump "$part" ${copyDays.beforeCommands} "$tables" run ${command}`;
+keep_safety_dump "$part" ${safetyCopyMaxAgeDays} "$tables" run ${command}`;
 }
 
 /** Archive of a site and its database on the storage. A path that ends in `.sql.gz` gets only the database. */

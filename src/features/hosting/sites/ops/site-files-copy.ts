@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { SiteName, siteUser } from "../../../../core/settings/hosted-site.ts";
 import { readShellFunctions } from "../../../../core/cluster/node-program.ts";
+import { safetyCopyMaxAgeDays } from "../../../../core/run/risk-of-loss.ts";
 import { includeScript, runScript, sh } from "../../../../core/cluster/shell.ts";
 import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
 import { deleteOrphanedDumps } from "./further-dumps.ts";
@@ -33,7 +34,7 @@ export const copiedFiles = lineOperation({
     runScript(
       watchProgress(sh`${includeScript(copySiteFiles)}
 cd ${files}
-copy_site_files ${link} ${copiesBeside({ name: site })} ${name} ${siteUser({ name: site }).number}
+copy_site_files ${link} ${copiesBeside({ name: site })} ${name} ${siteUser({ name: site }).number} ${safetyCopyMaxAgeDays}
 ${includeScript(deleteOrphanedDumps(copiesBeside({ name: site })))}`),
     ),
   ],

@@ -103,9 +103,9 @@ describe.runIf(process.getuid?.() === 0)("files of a site", () => {
     expect(readdirSync(copies())).toEqual([]);
   });
 
-  test("stay in the last five copies, and in the first of each day of a week", () => {
+  test("stay until the day that their plan has named is over everywhere, however many copies follow", () => {
     const day = (ago: number) => new Date(Date.now() - ago * 86_400_000).toISOString().slice(0, 10);
-    const old = [`${day(9)}-100000`, `${day(3)}-100000`, `${day(3)}-110000`, `${day(1)}-100000`];
+    const old = [`${day(9)}-235959`, `${day(8)}-000000`, `${day(3)}-100000`, `${day(3)}-110000`, `${day(1)}-100000`];
     const many = ["01", "02", "03", "04", "05", "06"].map((hour) => `${day(0)}-${hour}0000`);
     for (const time of [...old, ...many]) {
       mkdirSync(join(copies(), `before-${time}`));
@@ -113,9 +113,9 @@ describe.runIf(process.getuid?.() === 0)("files of a site", () => {
       writeFileSync(join(copies(), `site_shop_7.before-${time}.sql.gz`), "");
     }
     copyAt(`${day(0)}-070000`);
-    const kept = [old[1], old[3], many[0], ...many.slice(2), `${day(0)}-070000`].map((time) => `before-${time}`);
+    const kept = [...old.slice(1), ...many, `${day(0)}-070000`].map((time) => `before-${time}`);
     expect(readdirSync(copies()).filter((name) => !name.endsWith(".gz"))).toEqual(kept.toSorted());
-    expect(existsSync(join(copies(), `before-${many[1]}.sql.gz`))).toBe(false);
+    expect(existsSync(join(copies(), `before-${old[0]}.sql.gz`))).toBe(false);
     const furtherDumps = readdirSync(copies()).filter((name) => name.startsWith("site_"));
     expect(furtherDumps).toEqual(kept.slice(0, -1).map((name) => `site_shop_7.${name}.sql.gz`));
   });

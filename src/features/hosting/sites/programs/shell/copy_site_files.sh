@@ -1,16 +1,16 @@
 # shellcheck shell=sh
 # Keeps the files of a site as they are now, where its own code cannot reach them:
-#   copy_site_files FOLDER COPIES NAME USER        USER is a number, because storage nodes know no names
+#   copy_site_files FOLDER COPIES NAME USER DAYS        USER is a number, because storage nodes know no names
 # What has not changed since the last such copy is linked to it, so only the first one takes as much room as the site. Between copies that is
 # safe: nobody writes to them. Links to the living files would not be, because a program that writes into one would change the copy, too.
 copy_site_files() {
   set -eu
   export LC_ALL=C
-  living=$(realpath "$1") copies=$(realpath "$2") name=$3 user=$4
+  living=$(realpath "$1") copies=$(realpath "$2") name=$3 user=$4 days=$5
   rm -rf "$copies"/.files-*
-  # The last five stay, and of each day of a week the first: many new ones cannot push out what was there before them.
+  # Plans have promised all copies of the last DAYS days, so none of those makes way. The last five stay even if they are older.
   (cd "$copies" && find . -maxdepth 1 -name 'before-*' ! -name "$name*" -printf '%f\n') | sed 's/\.sql\.gz$//' | sort -ru | tail -n +5 | sort |
-    awk -v oldest="$(date -u -d '7 days ago' +%F)" '{ day = substr($0, 8, 10) } day == last || day < oldest { print } { last = day }' |
+    awk -v oldest="$(date -u -d "$days days ago" +%F)" 'substr($0, 8, 10) < oldest' |
     while read -r old; do rm -rf "${copies:?}/$old" "$copies/$old.sql.gz"; done
   last=$(find "$copies" -maxdepth 1 -name 'before-*' -type d | sort | tail -n 1)
   work=$(mktemp -d "$copies/.files-XXXXXX")

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Writes what a command prints into a file among the copies of a site, while a tenth of the storage stays free for other sites:
 #   keep_safety_dump FILE DAYS TABLE_BYTES COMMAND...
-# It looks for room first, by the estimate of `estimateDump`. Dumps that are older than the DAYS for which they were promised make way.
+# It looks for room first, by the estimate of `estimateDump`. Only dumps that are more than DAYS whole days old make way: plans have promised the others.
 keep_safety_dump() {
   dump=$1 days=$2 tables=$3 copies=$(dirname "$1")
   shift 3
