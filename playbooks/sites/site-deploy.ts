@@ -79,6 +79,8 @@ export const siteDeploy = playbook({
     return {
       summary,
       impact: "No outage expected. Visitors get the new release from all web servers at once.",
+      // Migrations may drop tables and columns.
+      losses: commands.length === 0 ? [] : [{ kind: "rows", site: site.name, isPossible: true }],
       ...(described.warnings.length > 0 && { warnings: described.warnings }),
       explanation: listSentences(...described.explanation, site.app !== "static" && describeSafetyCopy(context, site)),
       input: {

@@ -68,7 +68,7 @@ export const sitePause = playbook({
       ok: true,
       verdict: `${site} is paused until ${formatDateTime(until * 1000)}`,
       text: joinLines(`To see the site meanwhile, open ${address}`, warning),
-      next: [{ command: `/site resume ${name} ${site}`, label: "End the pause" }],
+      next: [{ command: `/site resume ${name} ${site}`, label: "End the pause", isOptional: true }],
       data: { site, until: new Date(until * 1000).toISOString(), address },
     };
   },

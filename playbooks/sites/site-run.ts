@@ -9,9 +9,10 @@ import { servedCode } from "../../src/features/hosting/sites/ops/site-folders.ts
 import { chooseWebServer } from "../steps/web/ask-web-server.ts";
 import {
   copyBeforeCommands,
+  describeRestore,
   describeSafetyCopy,
-  formatImportCommand,
   nameTime,
+  offerSafetyCopy,
   type SafetyCopy,
 } from "./steps/copy-before-commands.ts";
 import { joinLines } from "../steps/join-text.ts";
@@ -41,6 +42,13 @@ export const siteRun = playbook({
     return {
       summary: `Runs ${text} in the code folder of ${site.name}, on one web server.${safetyCopy}`,
       risk: riskOfLoss(effect, copyDays.beforeCommands),
+      ...(effect === "may delete" && {
+        losses: [
+          { kind: "rows", site: site.name, hasFurtherDatabases: true, isPossible: true },
+          { kind: "files", site: site.name, isPossible: true },
+        ],
+        impact: "Nonet cannot tell what the command does; the copy can bring back what it deletes.",
+      }),
       changes: [{ node: "web", operation: "site", key: site.name, changes: [change] }],
     };
   },
@@ -73,12 +81,12 @@ export const siteRun = playbook({
     };
     const { ok, output } = await runInSite(run, cluster, web, { name: "run", title: `Run ${command}` }, task);
 
-    const undo = copy === null ? [] : [{ command: formatImportCommand(cluster, site, copy), label: "Undo it" }];
+    const undo = copy === null ? [] : [offerSafetyCopy(cluster, site, copy, "Undo it")];
     const next = ok ? undo : [again, ...undo];
     return {
       ok,
       verdict: `${command} of ${site.name} ${ok ? "succeeded" : "failed"}`,
-      text: joinLines(output, note),
+      text: joinLines(output, copy !== null && describeRestore(cluster, site, copy), note),
       next,
     };
   },

@@ -86,7 +86,7 @@ async function throttleClient(run: Run, cluster: Cluster, { site, duration, code
   return {
     ok: true,
     verdict: `It is slowed down until ${formatDateTime(until * 1000)}`,
-    next: [{ command: `/site throttle ${cluster.blueprint.name} ${site} off`, label: "End it" }],
+    next: [{ command: `/site throttle ${cluster.blueprint.name} ${site} off`, label: "End it", isOptional: true }],
     ...(warning !== "" && { text: warning }),
   };
 }

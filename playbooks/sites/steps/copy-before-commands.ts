@@ -35,6 +35,17 @@ export function describeSafetyCopy({ services, startTime }: PlanContext, { sourc
 export const formatImportCommand = (cluster: Cluster, { name }: HostedSite, copy: string): string =>
   `/site import ${cluster.blueprint.name} ${name} ${copy}`;
 
+/** Button that restores a safety copy. It drops all later writes, so it is never the next step. */
+export const offerSafetyCopy = (cluster: Cluster, site: HostedSite, copy: string, label: string): SuggestedCommand => ({
+  command: formatImportCommand(cluster, site, copy),
+  label,
+  isOptional: true,
+});
+
+/** The same for a result's text, because the terminal has no buttons. */
+export const describeRestore = (cluster: Cluster, site: HostedSite, copy: string): string =>
+  `To restore its previous data: ${formatImportCommand(cluster, site, copy)}`;
+
 /** Name of the copy of the files that belongs to a dump. Only dumps named `before-…` or `restored-…` have one. */
 export const findFilesCopy = (copy: string): string | undefined =>
   /^((?:before|restored)-[\d-]+)\.sql\.gz$/.exec(copy)?.[1];
@@ -127,5 +138,7 @@ export async function noteRestorePoint(run: Run, cluster: Cluster, site: HostedS
     return { sentence: `${site.name} can be restored as of ${value}.`, value };
   });
   if (moment === null) return [];
-  return [{ command: `/site restore ${name} ${site.name} ${moment}`, label: "Restore the previous state" }];
+  return [
+    { command: `/site restore ${name} ${site.name} ${moment}`, label: "Restore the previous state", isOptional: true },
+  ];
 }

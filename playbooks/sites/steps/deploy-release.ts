@@ -16,7 +16,13 @@ import { siteDisk } from "../../../src/features/hosting/sites/ops/site-folders.t
 import { builtRelease, deletedRelease, unpackedRelease } from "../../../src/features/hosting/sites/ops/site-release.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { checkHtaccess } from "./check-htaccess.ts";
-import { copyBeforeCommands, formatImportCommand, nameTime, noteRestorePoint } from "./copy-before-commands.ts";
+import {
+  copyBeforeCommands,
+  describeRestore,
+  nameTime,
+  noteRestorePoint,
+  offerSafetyCopy,
+} from "./copy-before-commands.ts";
 import { joinLines } from "../../steps/join-text.ts";
 import { findNode } from "../../steps/load-cluster.ts";
 import { runInSite } from "./run-in-site.ts";
@@ -71,10 +77,11 @@ export async function deployRelease(
       await checkHtaccess(run, cluster, deploy.builder, site, { release });
     }
     const { copy, note, failed, restoreCommands } = await copyAndMigrate(deploy, commit);
-    const addNote = (result: HelpfulResult): HelpfulResult =>
-      note || assets ? { ...result, text: joinLines(result.text, note, assets) } : result;
-    const offerRestore = (result: HelpfulResult): HelpfulResult =>
-      addNote(restoreCommands.length === 0 ? result : { ...result, next: restoreCommands });
+    const offerRestore = (result: HelpfulResult): HelpfulResult => {
+      const text = joinLines(result.text, copy !== null && describeRestore(cluster, site, copy), note, assets);
+      const next = [...(result.next ?? []), ...restoreCommands];
+      return { ...result, ...(text !== "" && { text }), ...(next.length > 0 && { next }) };
+    };
     if (failed !== undefined) return offerRestore(failed);
 
     const ready = await prepareRelease(run, cluster, { site, release }).catch((error: unknown) => {
@@ -91,9 +98,7 @@ export async function deployRelease(
     const served = await serveRelease(run, cluster, { site, release, before: current, ready });
     shouldDelete = !served.ok && current !== null;
 
-    const hint = copy === null ? "" : `\nTo restore its previous data: ${formatImportCommand(cluster, site, copy)}`;
-    const result = { ...served, text: `${commit}${hint}` };
-    return result.ok ? addNote(result) : offerRestore(result);
+    return offerRestore({ ...served, text: commit });
   } finally {
     if (shouldDelete) await deleteRelease(deploy);
   }
@@ -167,7 +172,7 @@ async function copyAndMigrate(deploy: Deploy, commit: string): Promise<Migration
   const restoreCommands =
     copy === null
       ? await noteRestorePoint(run, cluster, site)
-      : [{ command: formatImportCommand(cluster, site, copy), label: "Restore the data" }];
+      : [offerSafetyCopy(cluster, site, copy, "Restore the data")];
   const failed = await migrate(deploy, copy);
   return { copy, note, restoreCommands, failed };
 }

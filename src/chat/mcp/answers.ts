@@ -48,7 +48,7 @@ export const toErrorAnswer = (error: unknown, scrub: Scrub): CallToolResult => (
 });
 
 function formatAnswer(json: string, next: readonly SuggestedCommand[] | undefined, scrub: Scrub): CallToolResult {
-  const suggested = next?.map(({ command, label }) => ({ command, label }));
+  const suggested = next?.map(({ command, label, isOptional }) => ({ command, label, isOptional }));
   const whole = JSON.stringify({ ...JSON.parse(json), ...(suggested?.length && { suggested }) });
   // Masked before it is cut, because half a secret would not be recognized.
   const masked: Record<string, Json> = JSON.parse(whole, (_key, part: unknown) =>

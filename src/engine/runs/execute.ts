@@ -91,7 +91,11 @@ async function runGuarded(
     for (const guard of guards) await guard.verify(context, cluster);
   } catch (error) {
     if (!(error instanceof OpsError) || isUnavailable(error)) throw error;
-    throw new OpsError({ ...toFailure(error), state: "All steps were completed, and their changes stay." });
+    const failure = toFailure(error);
+    // Optional buttons undo the run, which people may want most of all now.
+    const next = [...(failure.next ?? []), ...(result.next ?? []).filter(({ isOptional }) => isOptional === true)];
+    const state = "All steps were completed, and their changes stay.";
+    throw new OpsError({ ...failure, state, ...(next.length > 0 && { next }) });
   }
   return result;
 }
