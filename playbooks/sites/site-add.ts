@@ -24,6 +24,7 @@ import { changeServer, nameServer } from "./steps/change-server.ts";
 import { chooseServer, findPlannedServer, isServerOpen, planServer } from "./steps/import-server.ts";
 import { formatArchiveName, inspectArchive } from "./steps/inspect-archive.ts";
 import { findUnusedNames, inspectDomains } from "./steps/inspect-domains.ts";
+import { listDroppedOptions } from "./steps/list-dropped-options.ts";
 import { describeCommit, lookUpCommit, nameCommit, PinnedCommit, requireCommit } from "./steps/pin-commit.ts";
 import { replaceSite } from "./steps/replace-site.ts";
 import { describeImport, fillRefusals, requireEmptySite } from "./steps/require-empty-site.ts";
@@ -255,6 +256,7 @@ export const siteAdd = playbook({
       summary,
       risk,
       impact,
+      losses: listDroppedOptions(blueprint.sites.find(({ name }) => name === site.name) ?? site, site),
       ...(first?.id !== undefined && { input: z.json().parse({ ...wanted, commit: first.id }) }),
       changes: [...siteChanges(cluster, wanted.site, { field: "domain", have: null, want: wanted.domain }), ...changes],
     };

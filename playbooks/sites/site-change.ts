@@ -1,5 +1,6 @@
 import { changeServer, describeApache, nameServer } from "./steps/change-server.ts";
 import { nameUnfollowed, readUnfollowed } from "./steps/describe-unfollowed.ts";
+import { listDroppedOptions } from "./steps/list-dropped-options.ts";
 import { checkDomains } from "./steps/check-domains.ts";
 import { planSiteUpdate, updateSites } from "./steps/update-sites.ts";
 import { addOutage } from "../steps/rollout/assess-rollout.ts";
@@ -43,7 +44,10 @@ const input = z.object({
   domains: listOption("all its domains; Nonet visits the first", "shop.example.org,www.shop.example.org"),
   check: listOption("page that must answer before a release goes live", "/up"),
   shared: listOption("folders that releases share, or none", "storage/app"),
-  cron: listOption("all its jobs, with ; between them, or none", "*/5 * * * * php bin/send_mails.php"),
+  cron: listOption(
+    "its jobs, with ; between them; the application's own stays, unless the first is none",
+    "*/5 * * * * php bin/send_mails.php",
+  ),
   commands: listOption("all its commands, with ; between them, or none", "clear-cache: php artisan cache:clear"),
   php: listOption("all its PHP settings, with ; between them, or none", "memory_limit = 256M"),
   proxies: listOption("proxies in front of it: cloudflare or networks, or none", "cloudflare"),
@@ -73,6 +77,15 @@ async function applyOptions(services: Services, wanted: z.infer<typeof input>) {
     if (problem !== null) throw badSiteError(`${name}: ${problem}.`, "Correct it, and try again.");
   }
   return changed;
+}
+
+/** Names the jobs that a site keeps although the typed list lacks them. */
+function describeKeptJobs(changed: HostedSite, cron: string): string {
+  const typed = withSiteOptions({ ...changed, cron: [] }, { cron }).cron ?? [];
+  const kept = completeSite(changed).cron.filter((job) => !typed.some((other) => deepEqual(other, job)));
+  if (kept.length === 0) return "";
+  const names = joinWithAnd(kept.map(({ run }) => `“${run.join(" ")}”`));
+  return `The application's own job ${names} stays; to remove it, begin the list with “${noEntries};”.`;
 }
 
 /** What visitors notice when a site gets the other web server. */
@@ -126,9 +139,10 @@ export const siteChange = playbook({
     const fields = siteOptionNames.filter((name) => before[name] !== after[name]);
     const rollout = await planSiteUpdate(context, wanted, (applied) => withThisSite(applied, changed));
     const { note, risk, impact } = rollout;
+    const keptJobs = wanted.cron !== undefined && describeKeptJobs(changed, wanted.cron);
     if (fields.length === 0) {
       const rest = rollout.changes.length === 0 ? "" : ", but not all nodes follow them";
-      const summary = joinSentences(`${site.name} has these options already${rest}.`, note);
+      const summary = joinSentences(`${site.name} has these options already${rest}.`, keptJobs, note);
       return { summary, risk, impact, changes: rollout.changes };
     }
 
@@ -143,11 +157,13 @@ export const siteChange = playbook({
         `Changes these options of ${site.name}: ${joinWithAnd(fields)}.`,
         droppedDomains.length > 0 && `${joinWithAnd(droppedDomains)} will no longer be served.`,
         fields.includes("shared") && "Shared folders change with the next deploy.",
+        keptJobs,
         fields.includes("cron") && "Jobs run with all rights of the site, and no copy is made before them.",
         addedProxies.length > 0 && `${joinWithAnd(addedProxies)} may then name the address of any visitor.`,
         isOtherServer && (await describeServerChange(context, cluster, site, changed)),
         note,
       ),
+      losses: listDroppedOptions(site, changed),
       ...(mayInterrupt ? addOutage(rollout, `May disrupt ${site.name}.`) : { risk, impact }),
       ...(mayInterrupt && { disruptedSites: [site.name] }),
       changes: [{ node: firstOf(cluster, "web").name, operation: "site", key: site.name, changes }, ...rollout.changes],

@@ -28,7 +28,9 @@ export function optionsForm(
     event.preventDefault();
     const changed = names.flatMap((name) => {
       const value = document.querySelector<HTMLTextAreaElement>(`#option-${name}`)?.value.trim() ?? "";
-      const text = (value || (singleValues[name] ?? "none")).replaceAll(/["\\]/g, "\\$&");
+      // The form shows the application's own job, so whoever deletes that line means it: `none` clears the list first.
+      const entries = name === "cron" && value !== "" ? `none\n${value}` : value;
+      const text = (entries || (singleValues[name] ?? "none")).replaceAll(/["\\]/g, "\\$&");
       return value === options[name] ? [] : [`${name}="${text}"`];
     });
     // The qualified name reaches Nonet's own command, also where an extension has the plain one.

@@ -34,7 +34,12 @@ function mergeSite(
   if (known === undefined) return site.editable === true && deepEqual(site, last) ? undefined : site;
   // A new entry for a site that was added by a command changes only the keys that it has.
   const base = last ?? HostedSite.parse({ name: known.name, domains: known.domains });
-  const changeable = site.editable === true ? HostedSite.keyof().options : (["phpWorkers"] as const);
-  const kept = changeable.filter((key) => deepEqual(site[key], base[key]));
+  const bare = HostedSite.parse({ name: site.name, domains: site.domains });
+  // Without `editable`, the file decides each key that it has. Only the number of workers can still be changed by a command.
+  const isMentioned = (key: keyof HostedSite) => key === "domains" || !deepEqual(site[key], bare[key]);
+  const mayDiffer = (key: keyof HostedSite) => site.editable === true || key === "phpWorkers" || !isMentioned(key);
+  const kept = HostedSite.keyof().options.filter(
+    (key) => !deepEqual(site[key], known[key]) && deepEqual(site[key], base[key]) && mayDiffer(key),
+  );
   return { ...site, ...Object.fromEntries(kept.map((key) => [key, known[key]])) };
 }

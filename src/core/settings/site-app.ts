@@ -70,6 +70,9 @@ export function completeSite(site: HostedSite): CompleteSite {
   return { ...chooseDefaults(site), ...(Object.fromEntries(explicit) as HostedSite) } as CompleteSite;
 }
 
+/** The cron jobs that the application of a site brings, such as the one for WordPress's scheduled posts. */
+export const listApplicationJobs = ({ app }: HostedSite): Defaults["cron"] => defaults[app].cron;
+
 /** Whether the build of a site has the step that builds assets with Node. */
 export const buildsAssets = (site: HostedSite): boolean =>
   site.source !== undefined &&

@@ -1,8 +1,9 @@
 import { z } from "zod";
 import { toSingleLine } from "../util/format.ts";
 import { splitWords } from "../command/parser.ts";
+import { deepEqual } from "../cluster/operation.ts";
 import { OpsError } from "../util/errors.ts";
-import { completeSite } from "./site-app.ts";
+import { completeSite, listApplicationJobs } from "./site-app.ts";
 import { HostedSite, readCommand } from "./hosted-site.ts";
 import type { SiteOptions } from "../command/site-view.ts";
 
@@ -13,6 +14,8 @@ export const ServerOption = z.enum(["nginx", "apache", "default"]);
 
 /** Keyword for an empty list, which is needed because an omitted option keeps its value. */
 export const noEntries = "none";
+
+const meansNone = (entry = ""): boolean => entry.trim().toLowerCase() === noEntries;
 
 /** Options of a site as editable text, including the defaults of its application. */
 export function formatSiteOptions(site: HostedSite): SiteOptions {
@@ -48,7 +51,7 @@ const badOption = (message: string): OpsError =>
 
 /** Splits at line breaks and, for chats, at semicolons outside quotes. Skips comment lines. */
 function splitEntries(text: string): string[] {
-  if (text.trim().toLowerCase() === noEntries) return [];
+  if (meansNone(text)) return [];
   const plain = text
     .replaceAll(/[“”„]/g, '"')
     .replaceAll(/[‘’]/g, "'")
@@ -86,9 +89,25 @@ function parseCronJob(entry: string): { schedule: string; run: string[] } {
   return { schedule: schedule.trim().replaceAll(/ +/g, " "), run: parseArguments(run) };
 }
 
-function parseNamedCommand(entry: string): [string, string[]] {
+/** The application's own job stays, unless the list has it with another schedule, or begins with `none`. */
+function parseCronJobs(text: string, site: HostedSite): HostedSite["cron"] {
+  const entries = splitEntries(text);
+  if (meansNone(text) || meansNone(entries[0])) return entries.slice(1).map(parseCronJob);
+
+  const jobs = entries.map(parseCronJob);
+  const isAmong = (others: typeof jobs, { run }: (typeof jobs)[number]) =>
+    others.some((job) => deepEqual(job.run, run));
+  const kept = completeSite(site).cron.filter((job) => isAmong(listApplicationJobs(site), job) && !isAmong(jobs, job));
+  return [...kept, ...jobs];
+}
+
+/** Text cannot declare a risk, so a command keeps its own as long as it runs the same program with the same arguments. */
+function parseNamedCommand(entry: string, { commands }: HostedSite): [string, HostedSite["commands"][string]] {
   const [name, run] = splitEntry(entry, /^([\w-]+): +(.+)$/, "clear-cache: php artisan cache:clear");
-  return [name, parseArguments(run)];
+  const words = parseArguments(run);
+  const candidates = Object.entries(commands).filter(([, command]) => deepEqual(readCommand(command).run, words));
+  const [, same] = candidates.find(([former]) => former === name) ?? candidates[0] ?? [];
+  return [name, same ?? words];
 }
 
 function parsePhpSetting(entry: string): [string, string | boolean] {
@@ -103,12 +122,12 @@ function parsePhpValue(text: string): string | boolean {
   return unquoted;
 }
 
-const parsers: { readonly [K in keyof SiteOptions]: (text: string) => unknown } = {
+const parsers: { readonly [K in keyof SiteOptions]: (text: string, site: HostedSite) => unknown } = {
   domains: (text) => [...new Set(splitList(text).map(normalizeDomain))],
   check: (text) => text.trim(),
   shared: (text) => splitList(text).map((folder) => folder.replace(/\/$/, "")),
-  cron: (text) => splitEntries(text).map(parseCronJob),
-  commands: (text) => Object.fromEntries(splitEntries(text).map(parseNamedCommand)),
+  cron: parseCronJobs,
+  commands: (text, site) => Object.fromEntries(splitEntries(text).map((entry) => parseNamedCommand(entry, site))),
   php: (text) => Object.fromEntries(splitEntries(text).map(parsePhpSetting)),
   proxies: (text) => [...new Set(splitList(text.toLowerCase()))],
   server: (text) => (text === "default" ? undefined : text),
@@ -125,7 +144,7 @@ export function withSiteOptions(
   const changed: Record<string, unknown> = { ...site };
   for (const name of siteOptionNames) {
     const text = options[name];
-    if (text !== undefined) changed[name] = parsers[name](text);
+    if (text !== undefined) changed[name] = parsers[name](text, site);
   }
 
   if (changed["server"] === undefined) delete changed["server"];

@@ -14,7 +14,9 @@ test.for([
   ],
   [
     { cron: "# mails\r\n*/5  * * * *\tphp a.php; 0 3 * * * sh -c “a; b > c”" },
-    { cron: [job("*/5 * * * *", "php", "a.php"), job("0 3 * * *", "sh", "-c", "a; b > c")] },
+    {
+      cron: [...completeSite(site).cron, job("*/5 * * * *", "php", "a.php"), job("0 3 * * *", "sh", "-c", "a; b > c")],
+    },
   ],
   [{ cron: "None" }, { cron: [] }],
   [
@@ -53,8 +55,30 @@ test.for([
   expect(() => withSiteOptions(site, given)).toThrow(why);
 });
 
+const own = job("0 3 * * *", "php", "a.php");
+const posts = (schedule: string) => job(schedule, "php", "wp-cron.php");
+test.for([
+  ["wordpress", undefined, "0 3 * * * php a.php", [posts("* * * * *"), own]],
+  ["laravel", undefined, "0 3 * * * php a.php", [job("* * * * *", "php", "artisan", "schedule:run"), own]],
+  ["wordpress", [posts("*/5 * * * *"), job("0 4 * * *", "b")], "0 3 * * * php a.php", [posts("*/5 * * * *"), own]],
+  ["wordpress", undefined, "*/9 * * * * php wp-cron.php", [posts("*/9 * * * *")]],
+  ["wordpress", undefined, "none; 0 3 * * * php a.php", [own]],
+  ["wordpress", undefined, "none\n# paused", []],
+  ["wordpress", [], "0 3 * * * php a.php", [own]],
+] as const)("%s with the jobs %j keeps its own unless “%s” replaces it", ([app, before, cron, wanted]) => {
+  const changed = withSiteOptions(HostedSite.parse({ ...site, app, cron: before }), { cron });
+  expect([changed.cron, withSiteOptions(changed, { cron }).cron]).toEqual([wanted, wanted]);
+});
+
+test("a command keeps its risk while it runs the same, also under another name", () => {
+  const clear = { run: ["php", "clear.php"], risk: "reversible" as const };
+  const commands = "clear: php clear.php; flush: php clear.php; other: php drop.php";
+  const changed = withSiteOptions({ ...site, commands: { clear, other: clear } }, { commands });
+  expect(changed.commands).toEqual({ clear, flush: clear, other: ["php", "drop.php"] });
+});
+
 test("what the form shows means the same when it is sent back", () => {
-  const own = { ...site, commands: { say: ["echo", 'a "b"; \\c'] }, php: { include_path: ".;lib", log_errors: true } };
-  const { commands, php, cron } = withSiteOptions(site, formatSiteOptions(own));
-  expect({ commands, php, cron }).toEqual({ commands: own.commands, php: own.php, cron: completeSite(site).cron });
+  const full = { ...site, commands: { say: ["echo", 'a "b"; \\c'] }, php: { include_path: ".;lib", log_errors: true } };
+  const { commands, php, cron } = withSiteOptions(site, formatSiteOptions(full));
+  expect({ commands, php, cron }).toEqual({ commands: full.commands, php: full.php, cron: completeSite(site).cron });
 });
