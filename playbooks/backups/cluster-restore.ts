@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { ClusterName } from "../../src/core/cluster/cluster.ts";
-import { MomentText } from "../../src/core/command/said-moment.ts";
+import { MomentText } from "../../src/core/command/moment-option.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { loadAppliedBlueprint } from "../steps/load-cluster.ts";
 import { regionOption } from "../steps/machines/choose-regions.ts";

@@ -4,7 +4,7 @@ import type { Period } from "../../src/core/monitoring/availability.ts";
 import { playbook, type HelpfulResult, type PlanContext } from "../../src/core/run/playbook.ts";
 import { ownZone } from "../../src/core/util/moment.ts";
 import { dayMs, minuteMs } from "../../src/core/util/time-units.ts";
-import { createPeriodOption, findPeriod } from "../../src/features/hosting/availability/period.ts";
+import { createPeriodOption, findPeriod, splitZone } from "../../src/features/hosting/availability/period.ts";
 import { findScalingAdvice, type ScalingAdvice, type AdviceInput } from "../../src/features/hosting/capacity/advice.ts";
 import { countPermanentServers, readBookedEnd } from "../../src/features/nights/temporary-servers.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
@@ -49,9 +49,10 @@ export const clusterCapacity = playbook({
 });
 
 /** @throws OpsError `bad_time` */
-function findKeptPeriod(typed: string, now: number): Period {
+function findKeptPeriod(text: string, now: number): Period {
+  const { typed, zone = ownZone() } = splitZone(text);
   const hint = "Use a period such as 24h, 7d, 30d or yesterday.";
-  const { from, to } = findPeriod(typed, now, ownZone(), hint);
+  const { from, to } = findPeriod(typed, now, zone, hint);
   // A month of the calendar may have a day more.
   if (from < now - (keptDays + 1) * dayMs)
     throw badTime(`“${typed}” begins too long ago: the load is kept for ${keptDays} days.`, hint);

@@ -3,9 +3,8 @@ import { observeValue } from "../../src/cluster/observation/query-node.ts";
 import { playbook, type HelpfulResult } from "../../src/core/run/playbook.ts";
 import { Timezone } from "../../src/core/util/hours.ts";
 import { ownZone } from "../../src/core/util/moment.ts";
-import { findZone } from "../../src/core/util/time-zone.ts";
 import { copySpans } from "../../src/features/hosting/availability/copy-spans.ts";
-import { createPeriodOption, findPeriod } from "../../src/features/hosting/availability/period.ts";
+import { createPeriodOption, findPeriod, splitZone } from "../../src/features/hosting/availability/period.ts";
 import { buildReport } from "../../src/features/hosting/availability/report.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
@@ -15,11 +14,11 @@ const defaultPeriod = "this month";
 
 const PeriodText = createPeriodOption("last month", ["last month", "this year", "yesterday", "30d"]);
 
-/** A period takes all remaining words, so a time zone that is typed without its option's name is the last of them. */
-function splitZone(text: string, given: string | undefined): { readonly typed: string; readonly zone: string } {
-  const [, rest = "", last = ""] = /^(.*?)\s*(\S+\/\S+|\butc)$/i.exec(text) ?? [];
-  const zone = given === undefined && last !== "" ? findZone(last) : undefined;
-  return zone === undefined ? { typed: text, zone: given ?? ownZone() } : { typed: rest || defaultPeriod, zone };
+/** @param given the option `timezone` */
+function readPeriod(text: string, given: string | undefined): { readonly typed: string; readonly zone: string } {
+  if (given !== undefined) return { typed: text, zone: given };
+  const { typed, zone = ownZone() } = splitZone(text);
+  return { typed: typed || defaultPeriod, zone };
 }
 
 /** How available each site was, as the admin node saw it from the other region. */
@@ -30,18 +29,18 @@ export const clusterReport = playbook({
   input: clusterInput.extend({
     period: PeriodText.default(defaultPeriod).describe("such as last month, 2026-11, 30d, or 2026-11-03 to 2026-11-09"),
     timezone: Timezone.optional()
-      .describe("in which days and months begin; by default, that of the bot")
+      .describe("in which days and months begin; by default, your own")
       .meta({ examples: ["Europe/Berlin"] }),
   }),
   risk: "read",
 
   async checkInput({ clock }, { period, timezone }) {
-    const { typed, zone } = splitZone(period, timezone);
+    const { typed, zone } = readPeriod(period, timezone);
     findPeriod(typed, clock.now(), zone);
   },
 
   async run(run, { cluster: name, period: text, timezone }) {
-    const { typed, zone } = splitZone(text, timezone);
+    const { typed, zone } = readPeriod(text, timezone);
     const cluster = await loadCluster(run.services, name);
     const step = { name: "report", title: "Read the measurements of admin1", value: z.custom<HelpfulResult>() };
     return run.step(step, async (context) => {

@@ -6,7 +6,8 @@ import { SiteName, type HostedSite } from "../../src/core/settings/hosted-site.t
 import { describeMoment, findMoment, formatMoment, ownZone, type Moment } from "../../src/core/util/moment.ts";
 import { playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { copyDays, riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
-import { badTime, MomentText, readSaidMoment, twoReadings } from "../../src/core/command/said-moment.ts";
+import { badTime, readSaidMoment, twoReadings } from "../../src/core/command/said-moment.ts";
+import { MomentText } from "../../src/core/command/moment-option.ts";
 import { FormerAddress } from "./site-import.ts";
 import { requireBackupAccess } from "../backups/steps/read-backups.ts";
 import { chooseWebServer } from "../steps/web/ask-web-server.ts";

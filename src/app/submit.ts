@@ -18,6 +18,7 @@ import type { BotApiContext } from "./context.ts";
 import { checkInput } from "./input-check.ts";
 import type { TypedCommand } from "./known-names.ts";
 import { askPrivately, getMistakeContext } from "./mistakes.ts";
+import { pinTimes } from "./pin-times.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { announceChange, findAudience } from "./show-change.ts";
 import { readStartTime } from "./start-time.ts";
@@ -85,7 +86,8 @@ async function useCommand(
   const input = await hideSecretUrls(context, typed.command, given);
   const call = authorize(context, typed, input, request);
   const startTime = await findStartTime(context, call, time);
-  const outcome = await carryOut(context, call, startTime, request);
+  const pinned = await pinTimes(context, call.command, input, call.actor);
+  const outcome = await carryOut(context, { ...call, input: pinned }, startTime, request);
 
   if (outcome.kind === "run") return showRun(context, call.caller, outcome, call.actor);
   return renderAnswer(context, typed, outcome, call.actor);

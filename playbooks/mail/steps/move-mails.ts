@@ -13,7 +13,8 @@ import { findMoment, formatMoment } from "../../../src/core/util/moment.ts";
 import { loadCluster } from "../../steps/load-cluster.ts";
 import { type PlanContext, type Run, nodeStep } from "../../../src/core/run/playbook.ts";
 import { mailCount, movedMails, type MailState } from "../../../src/features/hosting/mail/ops/mail.ts";
-import { MomentText, readSaidMoment, badTime } from "../../../src/core/command/said-moment.ts";
+import { readSaidMoment, badTime } from "../../../src/core/command/said-moment.ts";
+import { MomentText } from "../../../src/core/command/moment-option.ts";
 
 /** Option `until` of the commands that move mails. */
 export const MailUntil = MomentText.optional().describe("only those written before this time; now if left out");

@@ -39,6 +39,22 @@ export const secretUrl = { secret: "url" } as const;
 export const takesSecretUrl = (schema: z.ZodType): boolean =>
   unwrapOptional(schema).meta()?.["secret"] === secretUrl.secret;
 
+/** The person who types a time, and when. */
+interface TimeContext {
+  readonly zone: string;
+  readonly now: number;
+  /** All options of the command. */
+  readonly input: object;
+}
+
+/** Rewrites a time as it was typed so that it means the same in every zone. @throws OpsError `bad_time` */
+type TimePinner = (text: string, context: TimeContext) => string;
+
+/** Metadata of an option that takes a time. Playbooks know no person's zone, so they get the time as `pinTime` writes it. */
+export const timeOption = (pinTime: TimePinner) => ({ pinTime });
+export const findTimePinner = (schema: z.ZodType): TimePinner | undefined =>
+  unwrapOptional(schema).meta()?.["pinTime"] as TimePinner | undefined;
+
 /** Whether the last option is a duration, which takes all words after `for`: `web 6 for 3 days`. */
 export function endsWithDuration({ shape }: Declaration["input"]): boolean {
   const last = Object.entries(shape).at(-1);

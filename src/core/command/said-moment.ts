@@ -1,9 +1,8 @@
-import { z } from "zod";
+import type { z } from "zod";
 import { attempt } from "../util/attempt.ts";
 import { removeInvisible } from "./words.ts";
 import { OpsError, toFailure } from "../util/errors.ts";
 import { joinWithOr } from "../util/format.ts";
-import { severalWords } from "./option.ts";
 import { rewritePrintedTime } from "./printed-time.ts";
 import { findZone, zoneAbbreviations } from "../util/time-zone.ts";
 
@@ -337,11 +336,3 @@ export function requireReadable(read: (text: string) => unknown) {
     }
   };
 }
-
-/** An option that takes a moment as people say it. */
-export const MomentText = z
-  .string()
-  .max(100, "a time can have at most 100 characters")
-  .superRefine(requireReadable(readSaidMoment))
-  .describe("a time, such as 10:32, yesterday 18:00 or before the last release")
-  .meta({ ...severalWords, examples: ["yesterday 18:00"] });

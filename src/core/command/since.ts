@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { attempt } from "../util/attempt.ts";
-import { findMoment, type Moment } from "../util/moment.ts";
+import { findMoment, formatMomentInZone, type Moment } from "../util/moment.ts";
 import { findCalendarPeriod } from "./calendar-period.ts";
-import { severalWords } from "./option.ts";
+import { severalWords, timeOption } from "./option.ts";
 import { badTime, readSaidMoment, requireReadable } from "./said-moment.ts";
 import { maxTimeLength } from "./start-time.ts";
 
@@ -22,6 +22,7 @@ export const SinceText = z
   .superRefine(requireReadable((text) => findCalendarPeriod(text, 0, "UTC") ?? readSince(text)))
   .meta({
     ...severalWords,
+    ...timeOption((text, { zone, now }) => formatMomentInZone(parseSince(text, zone, now))),
     firstWord: /^(?:last|past|this|the|an?|\d.*)$/,
     examples: ["yesterday"],
     suggestions: ["today", "yesterday", "7d"],

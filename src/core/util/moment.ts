@@ -214,6 +214,10 @@ const formatZoned = (zoned: Temporal.ZonedDateTime): string =>
 /** `2026-12-21 18:00:00 +01:00`, which means the same to everybody, at any time. */
 export const formatMoment = ({ at, zone }: Moment): string => formatZoned(toZoned(at, zone));
 
+/** `formatMoment` with the name of the zone, if it has one: `2026-12-21 18:00:00 +01:00 Europe/Berlin`. */
+export const formatMomentInZone = (moment: Moment): string =>
+  moment.zone.includes("/") ? `${formatMoment(moment)} ${moment.zone}` : formatMoment(moment);
+
 /** `Monday, 21 December 2026, 18:00:00 (Europe/Berlin, +01:00), 16 h ago`. */
 export function describeMoment({ at, zone }: Moment, now: number, own: string = ownZone()): string {
   const zoned = toZoned(at, zone);

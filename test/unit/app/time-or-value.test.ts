@@ -11,6 +11,7 @@ import { command } from "../../../src/core/command/command.ts";
 import { examplesOf } from "../../../src/core/command/examples.ts";
 import { canRunLater } from "../../../src/core/command/start-time.ts";
 import { playbook } from "../../../src/core/run/playbook.ts";
+import { splitZone } from "../../../src/features/hosting/availability/period.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 
 const declareCommand = (name: string, shape: z.ZodRawShape) =>
@@ -47,7 +48,10 @@ const { blueprint } = aCluster({ sites: ["shop", "monday"].map(aSite) });
 const tonight = "2027-03-27T02:00";
 
 /** Types a line on Friday, 26 March 2027, at 16:00 UTC. Returns the input and start time of its run, or why there is none. */
-async function submit(line: string, { hasRef = async (): Promise<boolean> => false, mayUse = true } = {}) {
+async function submit(
+  line: string,
+  { hasRef = async (): Promise<boolean> => false, mayUse = true, timezone = "UTC" } = {},
+) {
   const start = vi.fn<BotApiContext["engine"]["start"]>().mockResolvedValue({ runId: "1", joined: false });
   const withoutNodes = commands.map((each) => {
     if (each.playbook === undefined || extension.commands.includes(each)) return each;
@@ -60,7 +64,7 @@ async function submit(line: string, { hasRef = async (): Promise<boolean> => fal
     commandsFor: () => withoutNodes,
     may: () => mayUse,
     allow: () => "alice",
-    authorizer: { people: () => [{ name: "alice", timezone: "UTC" }], channelRefsOf: () => [] },
+    authorizer: { people: () => [{ name: "alice", timezone }], channelRefsOf: () => [] },
     requestAudit: { record: async () => undefined },
     engine: { start, latest: async () => ({ runs: [] }) },
     services: {
@@ -99,16 +103,16 @@ test.each([
   ["/site change demo shop cron='0 3 * * * php job.php tonight'", { cron: "0 3 * * * php job.php tonight" }],
   ["/site pause demo shop 30m look at=db1", { reason: "look at=db1" }],
   ["/site pause demo shop 30m back at 18:00", { reason: "back at 18:00" }],
-  ["/site restore demo shop today at 10:00", { time: "today at 10:00" }],
+  ["/site restore demo shop today at 10:00", { time: "2027-03-26 10:00:00 +00:00" }],
   ["/firewall block demo 203.0.113.7 attack at 02:00", { reason: "attack at 02:00" }],
   ["/node drain demo db1 failed today", { reason: "failed today" }],
   ["/node drain web2 502 errors", { reason: "502 errors" }],
   ["/node drain web2 500 minutes new disk", { for: "500 minutes", reason: "new disk" }],
   ["/node drain web2 for a week", { reason: "for a week" }],
   ["/firewall block 203.0.113.9 404 scanner", { for: "1d", reason: "404 scanner" }],
-  ["/site logs shop since yesterday 18:00", { site: "shop", kind: "errors", since: "yesterday 18:00" }],
-  ["/site logs demo shop since 10:00 slow", { kind: "slow", since: "10:00" }],
-  ["/site logs shop errors since yesterday", { since: "yesterday" }],
+  ["/site logs shop since yesterday 18:00", { site: "shop", kind: "errors", since: "2027-03-25 18:00:00 +00:00" }],
+  ["/site logs demo shop since 10:00 slow", { kind: "slow", since: "2027-03-26 10:00:00 +00:00" }],
+  ["/site logs shop errors since yesterday", { since: "2027-03-25 00:00:00 +00:00" }],
   ["/team note demo tonight", { words: "tonight" }],
   ["/ticket alice disks", { for: "alice", topic: "disks" }],
   ["/hush disks", { topic: "disks" }],
@@ -280,3 +284,26 @@ test.each(["30", "2 huors", "500 mintues", "480 m", "480 min", "for 500"])(
     expect(await submit(`/node drain demo web2 ${words} new disk`)).toMatchObject({ code: "bad_input" });
   },
 );
+
+const inBerlin = "2027-03-25 18:00:00 +01:00 Europe/Berlin";
+test.each([
+  ["/site restore demo shop yesterday 18:00", { time: inBerlin }],
+  ["/site restore demo shop yesterday 18:00 UTC", { time: "2027-03-25 18:00:00 +00:00" }],
+  ["/site restore demo shop 23 hours ago", { time: inBerlin }],
+  [`/site restore demo shop ${inBerlin}`, { time: inBerlin }],
+  ["/site restore demo shop before the last release", { time: "before the last release" }],
+  ["/cluster restore demo time=18:00", { time: inBerlin }],
+  ["/site logs demo shop errors 18:00", { since: inBerlin }],
+  ["/site logs demo shop errors today", { since: "2027-03-26 00:00:00 +01:00 Europe/Berlin" }],
+  ["/mail send demo shop held until=18:00", { until: inBerlin }],
+  ["/cluster report demo yesterday Asia/Tokyo", { period: "yesterday Asia/Tokyo" }],
+  ["/cluster report demo yesterday timezone=UTC", { period: "yesterday" }],
+])("%s is read in the zone of who types it", async (line, input) => {
+  expect(await submit(line, { timezone: "Europe/Berlin" })).toMatchObject({ input });
+});
+
+test.each(["report", "capacity"])("the period of /cluster %s is in the zone of who types it", async (name) => {
+  const { input } = await submit(`/cluster ${name} demo yesterday`, { timezone: "Pacific/Chatham" });
+  const { period } = z.object({ period: z.string() }).parse(input);
+  expect(splitZone(period)).toEqual({ typed: "yesterday", zone: "Pacific/Chatham" });
+});

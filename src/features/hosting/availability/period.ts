@@ -1,12 +1,13 @@
 import { z } from "zod";
 import { findCalendarPeriod, monthNames } from "../../../core/command/calendar-period.ts";
-import { severalWords } from "../../../core/command/option.ts";
+import { severalWords, timeOption } from "../../../core/command/option.ts";
 import { badTime, readSaidMoment } from "../../../core/command/said-moment.ts";
 import type { Period } from "../../../core/monitoring/availability.ts";
 import { attempt } from "../../../core/util/attempt.ts";
 import { Duration } from "../../../core/util/duration.ts";
 import { weekdays } from "../../../core/util/hours.ts";
-import { findMoment } from "../../../core/util/moment.ts";
+import { findMoment, ownZone } from "../../../core/util/moment.ts";
+import { findZone } from "../../../core/util/time-zone.ts";
 
 export interface NamedPeriod extends Period {
   /** `December 2026`; `null` for a period that is no day, week, month or year of the calendar. */
@@ -19,12 +20,29 @@ const usualExamples =
 const firstWords = ["last", "past", "since", "the", "this", "today", "yesterday", ...weekdays, ...monthNames];
 const firstWord = new RegExp(String.raw`^(?:\d.*|${firstWords.join("|")})$`, "i");
 
+/**
+ * A period takes all remaining words, so its time zone is the last of them: `yesterday Europe/Berlin`, `yesterday (CET)`.
+ * Without one, `zone` is `undefined`.
+ */
+export function splitZone(text: string): { readonly typed: string; readonly zone?: string } {
+  const [, typed = "", inBrackets, bare] = /^(.*?)\s*(?:\((\S+)\)|(\S+\/\S+|\butc))$/i.exec(text) ?? [];
+  const name = inBrackets ?? bare;
+  const zone = name === undefined ? undefined : findZone(name);
+  return zone === undefined ? { typed: text } : { typed, zone };
+}
+
+/** A period keeps its words, because `last month` is also its name, and gets the person's zone unless the command names one. */
+const pinnedPeriod = timeOption((text, { zone, input }) => {
+  const hasZone = splitZone(text).zone !== undefined || ("timezone" in input && input.timezone !== undefined);
+  return hasZone || zone === ownZone() ? text : `${text} (${zone})`;
+});
+
 /** An option that takes a period. It accepts any text, because only `findPeriod` has the clock and the time zone. */
 export const createPeriodOption = (example: string, suggestions: readonly string[]): z.ZodString =>
   z
     .string()
     .max(200, "a period can have at most 200 characters")
-    .meta({ ...severalWords, firstWord, examples: [example], suggestions });
+    .meta({ ...severalWords, ...pinnedPeriod, firstWord, examples: [example], suggestions });
 
 /**
  * The period that people mean, in a time zone. It ends now at the latest. A single moment means the time since then.

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { MomentText } from "../../../../src/core/command/said-moment.ts";
+import { MomentText } from "../../../../src/core/command/moment-option.ts";
 import { formatStartTime, parseStartTime, parseEndTime } from "../../../../src/core/command/start-time.ts";
 
 /** A Friday. In the night to Sunday, clocks in Berlin skip the hour after 02:00. */

@@ -7,7 +7,7 @@ import { command, respond } from "../../../../src/core/command/command.ts";
 import { siteAdd } from "../../../../playbooks/sites/site-add.ts";
 import { siteImport } from "../../../../playbooks/sites/site-import.ts";
 import { freeText } from "../../../../src/core/command/option.ts";
-import { MomentText } from "../../../../src/core/command/said-moment.ts";
+import { MomentText } from "../../../../src/core/command/moment-option.ts";
 import { SiteName } from "../../../../src/core/settings/hosted-site.ts";
 
 const parts = {
