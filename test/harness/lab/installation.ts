@@ -38,12 +38,27 @@ export async function packCommit(name: string): Promise<string> {
 interface Additions {
   readonly cluster: object;
   readonly variables: Readonly<Record<string, string | undefined>>;
+  /** The text of the file `NAME.env`, by the name of its site. */
+  readonly settings: Readonly<Record<string, string>>;
   /** A certificate that the bot trusts. */
   readonly root: string;
 }
 
 /** The sites that trials add have one of these names, below `example.com` or `example.org`. */
-const hostNames = ["store", "news", "shop", "blog", "jobs", "wordpress", "dokuwiki", "phpmyadmin"];
+const hostNames = [
+  "store",
+  "news",
+  "shop",
+  "blog",
+  "jobs",
+  "wordpress",
+  "dokuwiki",
+  "phpmyadmin",
+  "journal",
+  "bakery",
+  "www.bakery",
+  "club",
+];
 
 /** Nonet from its package, set up by `nonet init`, in a process of its own. One that is in the folder already is taken as it is. */
 export async function openInstallation(folder: string, commit: string, lab: DemoEnvironment, stateDir: string) {
@@ -75,10 +90,12 @@ export async function openInstallation(folder: string, commit: string, lab: Demo
   }
 
   /** Returns once the bot answers. Closing it is `kill -9`. */
-  async function start({ cluster, variables, root }: Additions) {
+  async function start({ cluster, variables, settings, root }: Additions) {
     const file = parseDocument(readFileSync(initialFile, "utf8"));
     for (const [key, value] of Object.entries(cluster)) file.setIn(["clusters", 0, key], value);
     writeFileSync(join(folder, "nonet.yaml"), file.toString());
+    for (const [site, text] of Object.entries(settings))
+      writeFileSync(join(folder, `${site}.env`), text, { mode: 0o600 });
     writeFileSync(join(folder, "root.pem"), root);
     const log = openSync(join(folder, "bot.log"), "a");
     const script = 'mount --bind "$0" /etc/hosts && exec setpriv --pdeathsig KILL "$1" start';

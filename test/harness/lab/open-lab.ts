@@ -23,6 +23,8 @@ import { demoStateDir, machineOwner, socketPath } from "../../../src/config/stat
 import { startAuthority } from "../../../packages/fake-authority/src/authority.ts";
 import { serveZones } from "./zones.ts";
 import { installAuthority, resolveAllTo } from "../../../packages/demo/src/hosting.ts";
+import { Secret } from "../../../src/core/util/secret.ts";
+import { readAdditions, saveAdditions, type Additions } from "./additions.ts";
 import { openInstallation } from "./installation.ts";
 import { measureWait } from "../poll-until.ts";
 
@@ -33,6 +35,8 @@ interface Typed {
   readonly ok: boolean;
   readonly data: Json | undefined;
   readonly text: string;
+  /** Its buttons. */
+  readonly next: NonNullable<Result["next"]>;
   /** What the card said when it asked for approval. */
   readonly plan: string;
   /** By `performance.now()`; that of the command when nobody was asked. */
@@ -97,25 +101,36 @@ export async function openTrialLab({
     installs === undefined
       ? undefined
       : await openInstallation(join(demoDir, "installation"), installs, environment, demoDir);
+  let lasting = readAdditions(demoDir);
   const listKeys = (edits: { readonly sites?: readonly object[] }) => ({
     storageMb: demo.clusters[0]?.storageMb,
+    ...lasting.keys,
     ...keys,
     certificates: { directory: authority.directory },
     ...edits,
-    sites: [...(edits.sites ?? sites), ...lastingSites],
+    sites: [...(edits.sites ?? sites), ...lastingSites, ...lasting.sites],
   });
   let added = listKeys({});
   const describeClusters = () =>
     (installation ?? demo).clusters.map((cluster) => Blueprint.parse({ ...cluster, ...added }));
-  let config = { ...defaults, ...demo, clusters: describeClusters(), stateDir: demoDir, ...settings };
-  const variables = { MAIL_PASSWORD: config.mailPassword?.reveal() };
+  const listSecrets = () => ({
+    configuredFiles: new Map(
+      Object.entries(lasting.settings).map(([site, text]) => [`demo/${site}`, new Secret(text)]),
+    ),
+    ...(lasting.mailPassword !== undefined && { mailPassword: new Secret(lasting.mailPassword) }),
+  });
+  let config = { ...defaults, ...demo, clusters: describeClusters(), stateDir: demoDir, ...listSecrets(), ...settings };
   if (zones.length > 0) await serveZones(environment, authority, zones);
   if (release !== undefined) checkOut(release, join(folder, "release"));
   const version = release === undefined ? { openBot, liveConfig } : await loadVersion(join(folder, "release"));
   let isOwn = false;
   const open = async () =>
-    (isOwn ? undefined : installation)?.start({ cluster: added, variables, root: authority.directoryRoot }) ??
-    version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(environment.access));
+    (isOwn ? undefined : installation)?.start({
+      cluster: added,
+      variables: { MAIL_PASSWORD: config.mailPassword?.reveal() },
+      settings: lasting.settings,
+      root: authority.directoryRoot,
+    }) ?? version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(environment.access));
   let bot = await open();
   const restart = async (meanwhile = () => Promise.resolve()) => {
     await bot.close();
@@ -148,6 +163,7 @@ export async function openTrialLab({
       verdict,
       data,
       text: more = "",
+      next = [],
     }: Result = await submit(socketPath(demoDir), text, machineOwner, {
       card: () => undefined,
       ask: ({ question, verdict: summary }) => {
@@ -161,7 +177,7 @@ export async function openTrialLab({
     );
     const said = `${text}: ${ok ? "done" : "failed"}: ${verdict}`;
     report(said);
-    return { said, ok, data, text: more, plan, approvedAt };
+    return { said, ok, data, text: more, next, plan, approvedAt };
   };
 
   const kept = keepsCluster ? await openHarness(demoDir).catch(() => undefined) : undefined;
@@ -207,6 +223,14 @@ export async function openTrialLab({
     edit: (edits: object) => {
       added = listKeys(edits);
       config = { ...config, clusters: describeClusters() };
+      return restart();
+    },
+    /** Starts it again with these sites and keys, which all later trials in this lab have, too. */
+    addForGood: (additions: Additions) => {
+      saveAdditions(demoDir, additions);
+      lasting = additions;
+      added = listKeys({});
+      config = { ...config, clusters: describeClusters(), ...listSecrets() };
       return restart();
     },
     /** Does something while the periodic checks come one after the other, each in a round of its own. */

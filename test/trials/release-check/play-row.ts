@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { recover } from "../../harness/lab/faults/recover.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
+import { judgedRows, underJudge } from "../agency/judged-rows.ts";
 import type { Outcome, Row, Scenario } from "./row.ts";
 import { keepPriorities } from "../../harness/lab/stage.ts";
 
@@ -24,7 +25,9 @@ async function playScenario(play: Scenario, lab: LabInUse) {
 
 /** Plays a row, and prints all that it found as a line of JSON. */
 export async function playRow({ name, play }: Row, openLab: () => Promise<LabInUse>): Promise<Outcome> {
-  const outcome = await (typeof play === "function" ? playScenario(play, await openLab()) : runTrial(play));
+  const judged = judgedRows[name];
+  const watch = (scenario: Scenario) => (judged === undefined ? scenario : underJudge(scenario, judged));
+  const outcome = await (typeof play === "function" ? playScenario(watch(play), await openLab()) : runTrial(play));
   console.log(JSON.stringify({ row: name, ...outcome, at: new Date() }));
   return outcome;
 }

@@ -50,6 +50,7 @@ test.each(
 
 test("further words narrow the choice, and an unknown one is refused", () => {
   expect(select("takeovers", "db-power")).toEqual(["active-db-power-cut", "standby-db-power"]);
+  expect(select("judge", "restore-table")).toEqual(["restore-table"]);
   expect(() => select("takeovers", "rush")).toThrow(RangeError);
 });
 

@@ -36,14 +36,15 @@ export interface Section {
 
 export type PlacedRow = Row & Pick<Section, "lab">;
 
-/** The rows with this name, or of this trial. Each further word keeps those that have all its parts in their names, as `db-power` does. */
+/** The rows with this name, or of this trial. Each further word keeps the row with that name, or else those that have all its parts in their names, as `db-power` does. */
 export function selectRows<T extends Row>(rows: readonly T[], name: string, words: readonly string[] = []): T[] {
   const named = rows.filter((row) => row.name === name || row.trials?.includes(name));
   const fits = (row: Row, word: string) => word.split("-").every((part) => row.name.split("-").includes(part));
   const selectByWord = (word: string): T[] => {
     const successors = findSuccessors(name, word);
     if (successors.length > 0) return rows.filter((row) => successors.includes(row.name));
-    return named.filter((row) => fits(row, word));
+    const exact = named.filter((row) => row.name === word);
+    return exact.length > 0 ? exact : named.filter((row) => fits(row, word));
   };
   const unknown = named.length === 0 ? name : words.find((word) => selectByWord(word).length === 0);
   if (unknown === undefined) {

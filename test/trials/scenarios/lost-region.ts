@@ -7,7 +7,6 @@ import { promisify } from "node:util";
 import { z } from "zod";
 import { openDemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { faultApi, faultRegion, healRegion } from "../../../packages/lab/src/faults.ts";
-import { linodeCloud } from "../../../src/cloud/linode.ts";
 import { ownFiles } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { inventoryOf } from "../../harness/lab/demo.ts";
 import { backUp } from "../../harness/lab/in-use/compare-data.ts";
@@ -26,6 +25,8 @@ const context = { signal: new AbortController().signal, report: () => undefined 
 /** The lab's account, in which the domain of the store has a record. */
 async function openAccount(lab: LabInUse) {
   const environment = await openDemoEnvironment(false, report);
+  // Only now, because the bot of an earlier release cannot share a process with this client.
+  const { linodeCloud } = await import("../../../src/cloud/linode.ts");
   const cloud = linodeCloud({ token: environment.token, baseUrl: environment.apiUrl });
   await serveZones(environment, lab.authority, [domain]);
   const readAddresses = async () => (await cloud.domainRecords(domain, context))?.map(({ value }) => value) ?? [];
@@ -68,8 +69,8 @@ done
 /** The bot's machine burns down, and another one gets the bot from the recovery sheet. */
 async function loseBot(lab: LabInUse, { environment }: Account, sheet: string): Promise<void> {
   await lab.restart(async () => {
-    // The release check has installed the program there, which the other machine has, too.
-    const lost = (await readdir(lab.demoDir)).filter((name) => name !== "installation");
+    // The release check has installed the program and its configuration there, which the other machine has, too.
+    const lost = (await readdir(lab.demoDir)).filter((name) => !["installation", "additions"].includes(name));
     for (const name of lost) await rm(join(lab.demoDir, name), { recursive: true });
     report(await runProgram(lab, environment, "restore", sheet));
   });

@@ -41,9 +41,9 @@ const shows = (domain: string, words: string, seconds = 10) =>
   );
 
 /** A server for archives and repositories, which the web servers trust. */
-export async function openSources(lab: LabInUse) {
-  const server = await serveSites(await mkdtemp(join(lab.folder, "sites-")), lab.operator);
-  for (const web of lab.webs)
+export async function openSources(lab: LabInUse, folder?: string, port?: number) {
+  const server = await serveSites(folder ?? (await mkdtemp(join(lab.folder, "sites-"))), lab.operator, port);
+  for (const web of lab.harness.listServingWebs())
     await lab.harness.run(web, "cat >>/etc/ssl/certs/ca-certificates.crt", server.certificate);
   return { ...server, [Symbol.dispose]: () => server.close() };
 }

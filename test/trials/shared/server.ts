@@ -16,19 +16,19 @@ export interface TrialServer {
   readonly root: string;
   /** What those have to trust who ask it. */
   readonly certificate: string;
-  /** Makes a commit in a repository, which need not exist, of files by their path. */
-  commit(repository: string, files: Readonly<Record<string, string>>): Promise<void>;
+  /** Makes a commit in a repository, which need not exist, of files by their path. Returns its id. */
+  commit(repository: string, files: Readonly<Record<string, string>>): Promise<string>;
   /** Packs WordPress, from Debian's packages. */
   packWordPress(archive: string): Promise<void>;
   close(): void;
 }
 
-/** @param folder in which it may make others */
-export async function serveSites(folder: string, host: string): Promise<TrialServer> {
+/** @param folder in which it may make others; the repositories of an earlier server there are served again */
+export async function serveSites(folder: string, host: string, port = 0): Promise<TrialServer> {
   const [root, work, key, certificate] = ["served", "work", "server.key", "server.crt"].map((name) =>
     join(folder, name),
   ) as [string, string, string, string];
-  for (const path of [root, work]) mkdirSync(path);
+  for (const path of [root, work]) mkdirSync(path, { recursive: true });
   const names = ["-subj", "/CN=Sites of a trial", "-addext", `subjectAltName=IP:${host}`];
   const curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2"];
   await run("openssl", ["req", "-x509", ...curve, ...names, "-keyout", key, "-out", certificate]);
@@ -42,7 +42,7 @@ export async function serveSites(folder: string, host: string): Promise<TrialSer
       createReadStream(file).pipe(response);
     },
   );
-  await once(server.listen(0, host), "listening");
+  await once(server.listen(port, host), "listening");
   return {
     root,
     url: `https://${host}:${(server.address() as AddressInfo).port}`,
@@ -62,6 +62,7 @@ export async function serveSites(folder: string, host: string): Promise<TrialSer
       await git("add", "--all");
       await git("commit", "--quiet", "--message", "Trial");
       await git("push", "--quiet", "origin", "HEAD:main");
+      return (await git("rev-parse", "HEAD")).stdout.trim();
     },
     packWordPress: async (archive) => {
       await run("sh", ["-euc", packing, "sh", join(root, archive)], { cwd: work });

@@ -92,6 +92,7 @@ export async function openLabInUse({ recovers = false, ...options }: InUseOption
   return Object.assign(lab, {
     orders,
     countVisits,
+    hasVisitors: () => endVisits !== undefined,
     check,
     healAll,
     close: () => countVisits(0).then(close),

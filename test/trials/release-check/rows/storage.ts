@@ -1,3 +1,5 @@
+import { toRow } from "../../agency/case.ts";
+import { restoreFolder, restoreTable } from "../../agency/cases.ts";
 import { failOverWithApache } from "../../scenarios/apache-failover.ts";
 import { runDrill } from "../../scenarios/drill.ts";
 import { keepFiles, withstand } from "../../scenarios/faults.ts";
@@ -90,6 +92,8 @@ export const storage: Section = {
       trials: ["working-day"],
       isOnRequest: true,
     },
+    toRow({ ...restoreTable, name: "nfs-restore-table", minutes: 5 }, ["storage", "judge-nfs"]),
+    toRow({ ...restoreFolder, name: "nfs-restore-folder", minutes: 5 }, ["storage", "judge-nfs"]),
     {
       name: "memory",
       happens: "one page uses up the memory of its site",
