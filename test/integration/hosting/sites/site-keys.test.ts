@@ -71,17 +71,17 @@ test("the keys and settings of a removed site come back with its copy, and not w
 }, 120_000);
 
 test("they are put aside once, although a step may run twice, and are deleted with the copy", async () => {
-  const { removedSites, secrets } = harness.vault();
-  const first = siteSecret(await secrets("demo"), "shop").reveal();
+  const { removedSites } = harness.vault();
+  const first = siteSecret(await harness.vault().secrets("demo"), "shop").reveal();
   const kept = { copy: "kept.tar.gz", until: Date.now() + 3_600_000 };
   await removedSites.remove("demo", "shop", kept);
   await removedSites.remove("demo", "shop", kept);
   await removedSites.remove("demo", "shop", { copy: "expired.tar.gz", until: 1 });
   expect(await removedSites.find("demo", "shop", "expired.tar.gz")).toBeNull();
   await removedSites.deleteExpired("demo");
-  await expect(removedSites.restore("demo", "shop", "expired.tar.gz")).rejects.toThrow();
+  await expect(removedSites.restore("demo", "shop", "expired.tar.gz")).rejects.toThrow("received undefined");
   await removedSites.restore("demo", "shop", kept.copy);
-  expect(siteSecret(await secrets("demo"), "shop").reveal()).toBe(first);
+  expect(siteSecret(await harness.vault().secrets("demo"), "shop").reveal()).toBe(first);
 });
 
 test.each([
