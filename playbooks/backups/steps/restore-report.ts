@@ -67,7 +67,8 @@ async function collectReports(context: PlanContext, cluster: Cluster, nodes: Res
   const reports: SiteReport[] = [];
   for (const site of cluster.blueprint.sites) {
     const base = siteDatabase(site);
-    const databases = claimDatabases((name) => name === base || name.replace(/_\d+$/, "") === base);
+    // Previews, test copies and kept versions have a suffix: `_nonet_TIME`, or `_TIME` from earlier releases.
+    const databases = claimDatabases((name) => name.replace(/(?:_nonet)?_\d+$/, "") === base);
     // Which one is live matters only if one has failed.
     const isComplete = databases.every(({ isEqual }) => isEqual);
     const live = isComplete ? base : await readLiveDatabase(context, cluster, nodes.web, site);

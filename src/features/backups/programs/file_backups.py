@@ -11,7 +11,7 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, NamedTuple
 
 from damaged_files import DamagedFiles
-from file_changes import Changes, Comparison, Entry
+from file_changes import Changes, Comparison, Entry, list_living
 from repository import BackupError, NoRestorePoint, Repository, explain
 
 # For one call of restic.
@@ -30,6 +30,12 @@ class Source(NamedTuple):
     folder: str
 
 
+def describe_present() -> Record:
+    """Stands for a backup of the files of now."""
+    now = str(int(time.time()) + 1)
+    return {"began": now, "at": now}
+
+
 class ReadRepository(Repository):
     """Who only reads need not wait for others, nor for the lock of a machine that has died."""
 
@@ -46,6 +52,8 @@ class FileBackups:
         self.moment = moment
         # Where this is set, damaged files of sites are noted there and left out, instead of failing the restore.
         self.damaged: DamagedFiles | None = None
+        records = [snapshot["facts"] for snapshot in self.repository.snapshots("record", "job=files")]
+        self.all_records: list[Record] = sorted(records, key=lambda record: int(record["at"]))
         self.records = self.choose_records()
 
     def choose_records(self):
@@ -53,8 +61,7 @@ class FileBackups:
         The last one that had ended by then, and those after it up to the first that began since. The later ones have
         what was changed between the first one and the moment.
         """
-        records = [snapshot["facts"] for snapshot in self.repository.snapshots("record", "job=files")]
-        records.sort(key=lambda record: int(record["at"]))
+        records = self.all_records
         if not records:
             raise BackupError("There is no complete backup of the files yet.")
         if self.moment == "latest":
@@ -83,10 +90,20 @@ class FileBackups:
 
     def list_entries(self, record: Record, folder: str) -> Iterator[Entry]:
         """A folder of a backup with all that is in it; the empty path stands for the whole storage."""
+        if "of" not in record:
+            yield from list_living(self.storage + folder)
+            return
         for node in self.list_with_folder(record, folder or "/", "--recursive"):
             if node["type"] in ("file", "dir", "symlink"):
                 times = (read_microseconds(node["mtime"]), read_microseconds(node["ctime"]))
                 yield Entry(node["path"][len(folder) :], node["type"] == "dir", node.get("size", 0), *times)
+
+    def find_type(self, record: Record, path: str) -> str | None:
+        """`dir`, `file` or `symlink`; None where there is nothing."""
+        if "of" not in record:
+            entry = next(list_living(self.storage + path), None)
+            return entry and ("dir" if entry.is_folder else "file")
+        return {node["path"]: node["type"] for node in self.list_with_folder(record, path)}.get(path)
 
     def compare(self, sources: list[Source]) -> list[tuple[Source, Changes]]:
         """What each later backup changes of the one before it."""
@@ -123,11 +140,11 @@ class FileBackups:
         # A version may have waited as a preview, or was served before.
         earlier = self.records[: self.records.index(served)] if version.startswith(".") else []
         sources = [Source(record, self.find_former(record, home, version)) for record in [*earlier, served, *later]]
-        # Or it was deleted after the moment.
+        # Or it was deleted after the moment, and a link to the live folder may have its name.
         return [
             Source(record, f"{home}/{name}")
             for record, name in sources
-            if record is served or any(node["name"] == name for node in self.list_nodes(record, home))
+            if record is served or self.find_type(record, f"{home}/{name}") == "dir"
         ]
 
     def find_former(self, record, home, version):

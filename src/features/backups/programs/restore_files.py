@@ -19,9 +19,10 @@ import subprocess
 import sys
 
 from damaged_files import DamagedFiles
-from file_backups import FileBackups, Source, move_missing, remove
-from file_changes import PROGRAM, Changes, Comparison, list_later, list_living
+from file_backups import FileBackups, Source, describe_present, move_missing, remove
+from file_changes import PROGRAM, Changes, Comparison, is_below, list_later, list_living
 from repository import BackupError, Repository
+from site_parts import Part, SiteParts, bring_parts, select_parts
 
 # Attributes of the storage.
 MOMENT = "user.nonet.moment"
@@ -46,17 +47,13 @@ def bring_site(backups, work, site, link, folder):
     """Brings the files of a site, and returns where they are."""
     home = f"/sites/{site}/files"
     below = folder and f"/{folder}"
-    first, *_ = sources = backups.find_sources(site, link)
-    steps = [(source, changes.select(below)) for source, changes in backups.compare(sources)]
+    parts = SiteParts(backups, site).find(link)
+    if not folder and not parts[0].sources:
+        raise BackupError(f"The backups have no files of {site} from then.")
     living = f"{backups.storage}{home}/{link}"
     today = int(subprocess.check_output(["du", "-sb", f"{living}/."]).split()[0]) if folder else 0
-    backups.check_room(first.record, first.folder + below, today + sum(changes.size for _, changes in steps), spare=0.1)
-    backups.bring(first.record, [first.folder + below], f"{work}/then")
-    files = f"{work}/then{first.folder}"
-    # The folder may be younger than the first backup.
-    os.makedirs(files, exist_ok=True)
-    for source, changes in steps:
-        backups.apply(source, changes, files)
+    files = f"{work}/then"
+    bring_parts(backups, parts, files, below, today, spare=0.1)
     if not os.path.lexists(files + below):
         raise BackupError(f"{site} had no {folder} then.")
     if not folder:
@@ -71,8 +68,11 @@ def bring_site(backups, work, site, link, folder):
 
 
 def print_plan(settings: str, moment: str, site: str, link: str, folder: str = "") -> None:
-    backup, steps = foresee_changes(FileBackups(settings, moment), site, link)
-    selected = [changes.select(folder and f"/{folder}") for changes in steps]
+    backups = FileBackups(settings, moment)
+    below = folder and f"/{folder}"
+    site_parts = SiteParts(backups, site)
+    backup, steps = foresee_parts(backups, site_parts, link, below) if site_parts.switches else foresee_changes(backups, site, link)
+    selected = [changes.select(below) for changes in steps]
     uncertain = {path for changes in selected for path in changes.uncertain}
     left_out = {path for changes in selected for path in changes.left_out}
     print(json.dumps({"backup": backup, "uncertain": summarize(uncertain), "leftOut": summarize(left_out)}))
@@ -99,6 +99,26 @@ def foresee_changes(backups: FileBackups, site: str, link: str) -> tuple[int | N
         listings = (backups.list_entries(*last), list_living([*renamed, f"{home}/{version}"][0]))
         steps.append(Comparison(*listings, int(last.record["began"]), moment).list_changes())
     return int(first.record["at"]), steps
+
+
+def foresee_parts(backups: FileBackups, site_parts: SiteParts, link: str, below: str) -> tuple[int | None, list[Changes]]:
+    """The same for a site that was switched around the moment. Only the files that cannot come back exactly are listed."""
+    moment = int(backups.moment)
+    further = [describe_present()] if int(backups.records[-1]["began"]) < moment else []
+    parts = select_parts(site_parts.find(link, *further), below)
+
+    def place(part: Part, paths: list[str]) -> list[str]:
+        inner = [one.path for one in parts if one.path > part.path]
+        return [part.path + path for path in paths if not any(is_below(part.path + path, one) for one in inner)]
+
+    steps = []
+    for part in parts:
+        own = [changes for _, changes in backups.compare(part.sources)]
+        if part.sources and int(part.sources[0].record["at"]) > moment:
+            own.append(list_later(backups.list_entries(*part.sources[0]), moment))
+        steps += [Changes(uncertain=place(part, one.uncertain), left_out=place(part, one.left_out)) for one in own]
+    first = next((source.record for source in parts[0].sources if "of" in source.record), None)
+    return first and int(first["at"]), steps
 
 
 def summarize(paths: set[str]) -> dict[str, object]:
@@ -129,6 +149,25 @@ def restore_site(settings, moment, site, link, name, folder=""):
         shutil.rmtree(work)
 
 
+def follow_switches(backups: FileBackups, target: str) -> None:
+    """Corrects the sites in a restored storage that were switched between the backups."""
+    for home in glob.glob(f"{target}/sites/*/versions"):
+        site = os.path.basename(os.path.dirname(home))
+        site_parts = SiteParts(backups, site)
+        if not site_parts.switches:
+            continue
+        files = f"{target}/sites/{site}/files"
+        link = "shared" if os.path.lexists(f"{files}/shared") else "site"
+        parts = site_parts.find(link)
+        if parts[0].sources:
+            # Where the link of an earlier release names the live folder, it stays.
+            name = os.path.basename(os.path.realpath(f"{files}/{link}"))
+            bring_parts(backups, parts, f"{files}/{name}")
+        for switch in site_parts.switches:
+            if switch.at >= int(backups.moment):
+                remove(f"{home}/{switch.kept}")
+
+
 def restore_all(settings, moment):
     backups = FileBackups(settings, moment)
     storage, work = backups.storage, f"{backups.storage}/.restored"
@@ -144,6 +183,8 @@ def restore_all(settings, moment):
         backups.bring(backups.records[0], ["/"], f"{work}.part")
         for source, changes in steps:
             backups.apply(source, changes, f"{work}.part")
+        if moment != "latest":
+            follow_switches(backups, f"{work}.part")
         backups.damaged.save(backups.repository.state)
         # Here, because a restore that goes on after an interruption may find a newer backup than the one that it has brought.
         os.setxattr(storage, BEGAN, backups.records[0].get("began", "0").encode())

@@ -22,6 +22,7 @@ LEFT_OUT = (
     "sites/.copies",
     "sites/*/files/export/*",
     "sites/*/sessions/*",
+    "sites/*/preview-sessions/*",
     ".sessions/*",
     "sites/*/tmp/*",
     "sites/*/preview-tmp/*",

@@ -1,7 +1,7 @@
 // @module-tag ci
 import { execFileSync } from "node:child_process";
-import { lstatSync, readdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { lstatSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { inexactFiles, restoredFiles, restoredStorage } from "../../../../src/features/backups/ops/restored-files.ts";
@@ -112,5 +112,99 @@ describe.runIf(canStore)("files that changed between two backups", { timeout: 60
     await node.addSites();
     await node.converge(desiredItem(restoredStorage, { moment, restored: true }));
     expect(readTree(site)).toEqual(expected);
+  });
+});
+
+describe.runIf(canStore)("files of a site that goes live between two backups", { timeout: 600_000 }, () => {
+  const fill = (folder: string, text: string) =>
+    `mkdir -p ${folder}/themes ${folder}/${text}-only; for file in index.php themes/a.php ${text}-only/a.jpg; do echo ${text} >${folder}/$file; done`;
+
+  async function openSite(live: string) {
+    const node = await StorageNode.open();
+    const home = join(node.folder, "sites/blog");
+    const change = (script: string) => execFileSync("sh", ["-ec", script], { cwd: home });
+    change(`rmdir files/site; ${fill(live, "old")}; [ -e files/site ] || ln -s ${basename(live)} files/site`);
+    const moments = new Map<number, Record<string, string>>();
+    return {
+      node,
+      change,
+      /** Returns the name of the kept version. */
+      async goLive(source: string, paths: readonly string[]): Promise<string> {
+        const at = await awaitNextSecond();
+        const kept = new Date(at * 1000).toISOString().replaceAll(/\D/g, "").slice(0, 14);
+        const move = (from: string, to: string) =>
+          `[ ! -e ${from} ] || { mkdir -p ${dirname(to)}; mv -T ${from} ${to}; }`;
+        for (const path of paths) {
+          change(move(join(live, path), join("versions", kept, "files", path)));
+          change(move(join("versions", source, "files", path), join(live, path)));
+        }
+        writeFileSync(join(home, "versions", kept, "switch.json"), JSON.stringify({ at, source, paths }));
+        change(`rm -r versions/${source}`);
+        return kept;
+      },
+      async noteMoment(): Promise<number> {
+        const moment = await awaitNextSecond();
+        moments.set(moment, readTree(join(home, live)));
+        return moment;
+      },
+      async backUp(): Promise<void> {
+        await awaitNextSecond();
+        expect(await node.backUp()).toMatchObject({ problem: null });
+        await awaitNextSecond();
+      },
+      /** Restores the site, and then everything, to each moment that was noted. */
+      async expectRestores(): Promise<void> {
+        const copy = join(node.folder, "sites/.copies/blog", name);
+        for (const [moment, tree] of moments) {
+          await node.converge(desiredItem(restoredFiles, { site: "blog", link: "site", moment, name, restored: true }));
+          expect(readTree(copy)).toEqual(tree);
+          rmSync(copy, { recursive: true });
+        }
+        for (const [moment, tree] of moments) {
+          rmSync(node.folder, { recursive: true });
+          await node.addSites();
+          await node.converge(desiredItem(restoredStorage, { moment, restored: true }));
+          expect(readTree(join(home, "files/site"))).toEqual(tree);
+        }
+      },
+    };
+  }
+
+  test.each([
+    ["files/site", ["."]],
+    ["files/.site-20261201000000-0", ["."]],
+    ["files/site", ["themes", "old-only", "new-only", "index.php"]],
+  ])("come back from %s as they were before and after a switch of %j", async (live, paths) => {
+    const site = await openSite(live);
+    site.change(fill("versions/20261222000000/files", "new"));
+    await site.backUp();
+    site.change(`echo edited >${live}/themes/a.php`);
+    const before = await site.noteMoment();
+    await site.goLive("20261222000000", paths);
+    site.change(`echo added >${live}/themes/b.php`);
+    const after = await site.noteMoment();
+    site.change(`echo backdoor >${live}/themes/c.php`);
+
+    const readPlan = async (moment: number) => {
+      const fact = inexactFiles({ name: "blog" }, moment);
+      return fact.parse(await site.node.shell(fact.script));
+    };
+    expect(await readPlan(before)).toMatchObject({ uncertain: { count: 0 }, leftOut: { count: 0 } });
+    expect(await readPlan(after)).toMatchObject({ uncertain: { count: 0 }, leftOut: { paths: ["themes/c.php"] } });
+    await site.backUp();
+    await site.expectRestores();
+  });
+
+  test("come back around an import and its undo, of which no backup has the first record", async () => {
+    const site = await openSite("files/site");
+    await site.backUp();
+    site.change(fill("versions/20261222000000/files", "new"));
+    await site.noteMoment();
+    const kept = await site.goLive("20261222000000", ["."]);
+    await site.noteMoment();
+    await site.goLive(kept, ["."]);
+    await site.noteMoment();
+    await site.backUp();
+    await site.expectRestores();
   });
 });

@@ -56,7 +56,7 @@ describe.runIf(canStore)("files of sites", { timeout: 240_000 }, () => {
     const kept = ["blog/files/site/index.php", "blog/files/import/old.zip", "shop/release", "shop/releases/1.tar.gz"];
     const left = [
       ...["blog/files/export/blog.tar.gz", "blog/files/.part-20261222041530/a", "blog/files/import/.staged/files.tar"],
-      ...["blog/sessions/sess_1", ".copies/blog/blog.tar.gz", "shop/releases/2.part"],
+      ...["blog/sessions/sess_1", "blog/preview-sessions/sess_2", ".copies/blog/blog.tar.gz", "shop/releases/2.part"],
     ];
     for (const path of [...kept, ...left]) node.write(path, "");
     node.write("blog/files/site/cache/page", "");
