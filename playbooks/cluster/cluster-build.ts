@@ -18,6 +18,7 @@ import { withOutageMeasurementPerNode, type Measure } from "../steps/measure-out
 import { updateDrained } from "./steps/nodes-out.ts";
 import { planBuild } from "./steps/plan-build.ts";
 import { resizeNodes, takeOverPlans } from "../steps/machines/resize-role.ts";
+import { installBucketKey } from "../backups/steps/own-bucket-key.ts";
 import { askForSheet, switchOnConfiguredBackups } from "../backups/steps/switch-on-backups.ts";
 import { verifyCluster } from "../steps/inspection/verify.ts";
 import { nameSome, pluralize } from "../../src/core/util/format.ts";
@@ -64,7 +65,8 @@ export const build = playbook({
       const { checked, left } = totals ?? first;
       const configured = first.changed + (totals?.changed ?? 0);
       const resized = await resizeNodes(run, cluster, measure);
-      const changed = started + keys + configured + returned + resized.changes;
+      const bucketKey = await installBucketKey(run, cluster);
+      const changed = started + keys + configured + returned + resized.changes + bucketKey;
       const backups = await switchOnConfiguredBackups(run, cluster);
       const verification = await verifyCluster(run, cluster);
       const after = await inspectAfter(run, cluster, before);

@@ -134,7 +134,7 @@ const noStorageError = (region: string, offered: readonly StorageRegion[]): OpsE
  * Reads an access key and its secret in the format of the S3 tools.
  * @throws OpsError `bad_config`
  */
-function readCredentials(name: string, file: Secret<string> | null): StorageKey {
+export function readCredentials(name: string, file: Secret<string> | null): StorageKey {
   const text = file?.reveal() ?? "";
   const readSetting = (key: string) => new RegExp(`^(?:export )?${key}\\s*=\\s*["']?([^\\s"']+)`, "im").exec(text)?.[1];
   const accessKey = readSetting("aws_access_key_id");

@@ -1,19 +1,42 @@
 import { BackupCare, backupCareSnapshot, type BackupAccess } from "../../../src/core/cluster/backup-access.ts";
+import type { Blueprint } from "../../../src/core/cluster/cluster.ts";
+import { backupCredentials } from "../../../src/core/settings/backups.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Services } from "../../../src/core/run/services.ts";
 import { loadBlueprint } from "../../steps/load-cluster.ts";
+import { readCredentials } from "./backup-place.ts";
 
 /**
- * Reads the buckets, keys and passwords of a cluster's backups.
+ * The access with the key that the operator's file has now for their own bucket; `null` if that is the stored key.
+ * @throws OpsError `bad_config`
+ */
+export function findNewBucketKey({ vault }: Services, blueprint: Blueprint, access: BackupAccess): BackupAccess | null {
+  const { name, backup } = blueprint;
+  const stored = access.buckets.databases;
+  const isOwn = access.region === null && backup?.bucket === stored.bucket;
+  if (!isOwn || backup.endpoint?.replace(/\/+$/, "") !== access.endpoint) return null;
+  const file = vault.configuredFile(name, backupCredentials);
+  if (file === null) return null;
+  const key = readCredentials(name, file);
+  if (key.accessKey === stored.accessKey && key.secretKey.reveal() === stored.secretKey.reveal()) return null;
+  const bucket = { ...stored, ...key };
+  return { ...access, buckets: { databases: bucket, files: bucket, bot: bucket } };
+}
+
+/**
+ * Reads the buckets, keys and passwords of a cluster's backups. An own bucket has its newest key, because no build can
+ * store that while the cluster is gone.
  * @param hint what to do if it has none
  * @throws OpsError `no_backups`
  */
 export async function requireBackupAccess(
-  { vault }: Services,
+  services: Services,
   name: string,
   hint = `/cluster build ${name} builds it with empty sites.`,
 ): Promise<BackupAccess> {
-  const access = await vault.backups.read(name);
+  const access = await services.vault.backups.read(name);
+  if (access?.region === null)
+    return findNewBucketKey(services, await loadBlueprint({ services }, name), access) ?? access;
   if (access !== null) return access;
   throw new OpsError({
     code: "no_backups",

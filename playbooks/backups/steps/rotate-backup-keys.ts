@@ -41,7 +41,7 @@ function generateKeys(run: Run, name: string): Promise<boolean> {
 
     const sentence =
       region === null
-        ? "Generated a new backup password. Rotate the key of your own bucket yourself."
+        ? `Generated a new backup password. To rotate the key of your own bucket, write a new one into the file that “backup.credentials” names, reload Nonet, and run /cluster build ${name}.`
         : "Generated new backup keys; the old ones stay valid until no node needs them.";
     return { sentence, value: true, changed: 1 };
   });

@@ -52,6 +52,7 @@ import {
 } from "../../steps/machines/plan-resize.ts";
 import { listMachines } from "../../steps/storage/storage-disk.ts";
 import { awaitsRestore } from "../../backups/steps/plan-restore.ts";
+import { planBucketKey } from "../../backups/steps/own-bucket-key.ts";
 import { planConfiguredBackups } from "../../backups/steps/switch-on-backups.ts";
 import { isOlder } from "../../node/steps/upgrade-system.ts";
 import { checkRecreatable } from "../../steps/pair/sync-record.ts";
@@ -89,7 +90,8 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   const { changes: newPlans, summary } = await planResizes(context, planned.cluster, resizes, prices);
   const rollout = await planChanges(context, expectFloatingAddress(planned), existing);
   const address = await planAddress(context, blueprint, inventory);
-  const onNodes = [...address.changes, ...rollout.changes, ...newPlans];
+  const bucketKey = await planBucketKey(context, blueprint);
+  const onNodes = [...address.changes, ...rollout.changes, ...newPlans, ...bucketKey.changes];
   const backups = await planConfiguredBackups(context, blueprint);
   const changes = [...onNodes, ...adopted, ...backups.changes];
   const monthlyUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
@@ -121,6 +123,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
       ...address.explanation,
       ...explainNewMachines(planned.cluster, creates),
       ...describeGroupLimits(blueprint, webs),
+      ...bucketKey.explanation,
       ...backups.explanation,
     ],
     impact,

@@ -70,6 +70,7 @@ const forCluster: Readonly<Record<string, Describe>> = {
   backups: (change, { key }) =>
     change.field === "state" ? `Bring back the backups of ${key} ${change.want}` : describeBackupPlace(change, key),
   table: ({ want }, { node, key }) => `Replace the rows of ${key} on ${node} with ${want}`,
+  "bucket key": (change, { key }) => `Use the new key of the bucket ${key} (fingerprint ${formatChange(change)})`,
   "backup alarms": ({ have }) => `Accept the buckets as they are, and close their alarms (${have})`,
   "accepted loss": (_change, { node, key }) => `Let ${node} take over without the writes that only ${key} has`,
   "node death": (_change, { node, key }) => `Stop ${node} from waiting for ${key}`,
