@@ -14,6 +14,7 @@ import { formatUnixSeconds } from "./format-time.ts";
 import { awaitsRestore, parseRestoreTime, placeRestore, type RestoreRequest } from "./plan-restore.ts";
 import { requireBackupAccess } from "./read-backups.ts";
 import { restoreData } from "./restore-data.ts";
+import { holdAllEvents, holdAllJobs, settleJobs } from "./hold-jobs.ts";
 import { pauseFailedSites, pauseItem, type PausedSites } from "./pause-failed-sites.ts";
 import { readRestoreReport, type SiteReport } from "./restore-report.ts";
 import { joinLines, joinSentences } from "../../steps/join-text.ts";
@@ -40,7 +41,9 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
   const fill = async () => {
     if (until !== null) return;
     if (predecessor !== undefined) await revokeOldKeys(run, name);
+    await holdAllEvents(run, cluster);
     ({ until, recoveryPoint: point } = await restoreData(run, cluster, restoring));
+    await holdAllJobs(run, cluster);
     await saveProgress(run, name, until, predecessor && { ...predecessor, recoveryPoint: point });
   };
   // A silent region must not keep visitors waiting.
@@ -65,6 +68,8 @@ export async function restoreSites(run: Run, name: string, restoring: Restoring)
       kept.map(([key, end]) => pauseItem(key, end)),
     );
   const paused = await pauseFailedSites(run, cluster, reports);
+  const failed = paused.sites.map(({ key }) => key);
+  await settleJobs(run, cluster, failed, Object.keys(predecessor?.pauses ?? {}));
   await beginBackups(run, cluster);
 
   const unvisited = listServedSites(cluster.blueprint).filter(({ key }) => predecessor?.pauses?.[key] !== undefined);
@@ -283,7 +288,7 @@ function adviseOn(cluster: Cluster, report: SiteReport): string {
   const resume = `/site resume ${name} ${site}`;
   if (sites.some((hosted) => hosted.name === report.name)) {
     return (
-      `The site is paused. Restore it to an earlier time with /site restore ${name} ${site} TIME replace, ` +
+      `The site is paused, with its jobs, workers and events. Restore it to an earlier time with /site restore ${name} ${site} TIME replace, ` +
       `then run ${resume}.`
     );
   }

@@ -24,8 +24,13 @@ test("sites whose live data do not come back are paused and named, and the other
     { name: "site_shop", isEqual: true, message: `${equal}.`, unknownEvents: [] },
     { name: "site_shop_20261222041530", isEqual: false, message: differs, unknownEvents: [] },
   ];
+  const events = ["site_wiki", "site_wiki_archive", "site_wikis", "site_news"].map((database) => ({
+    database,
+    name: "e",
+  }));
   harness.script().factsByNode = {
-    db2: { "load report": { id: "x", at: 1, databases } },
+    db1: { "enabled events": events },
+    db2: { "load report": { id: "x", at: 1, databases }, "enabled events": events },
     nfs1: { "damaged files": { wiki: "A file is damaged." } },
   };
 
@@ -42,13 +47,35 @@ test("sites whose live data do not come back are paused and named, and the other
     ["wiki", "not restored", "paused"],
   ]);
   expect(result.text?.split("\n").slice(0, 4)).toEqual([
-    `blog: Database site_blog was left empty. ${differs} The site is paused. Restore it to an earlier time with /site restore demo blog TIME replace, then run /site resume demo blog.`,
+    `blog: Database site_blog was left empty. ${differs} The site is paused, with its jobs, workers and events. Restore it to an earlier time with /site restore demo blog TIME replace, then run /site resume demo blog.`,
     expect.stringMatching(/^news: One\. These events of site_news are disabled, .*: tidy\. Enable/),
     expect.stringMatching(/^shop: Database site_shop_20261222041530 was left empty\. .* No visitor gets this database/),
-    expect.stringMatching(/^wiki: A file is damaged\. The site is paused\./),
+    expect.stringMatching(/^wiki: A file is damaged\. The site is paused, /),
   ]);
   const gates = harness.script().changes.filter((change) => change.includes(" pause."));
   expect(gates.toSorted()).toEqual(["lb1", "lb2"].flatMap((lb) => [`${lb} pause.blog.html`, `${lb} pause.wiki.html`]));
+
+  const order = /event_scheduler|held-|cron\.d|site_\w+\.e$| storage$/;
+  const changes = harness.script().changes.filter((change) => order.test(change));
+  expect(changes.map((change) => change.replace(/^\w+ /, ""))).toEqual([
+    "event_scheduler",
+    "storage",
+    ...names.map((name) => `${name} held-restore`),
+    ...changes.filter((change) => change.startsWith("web")).map(() => "/etc/cron.d/nonet-sites"),
+    ...["blog held-failure", "wiki held-failure", "site_wiki.e", "site_wiki_archive.e", "event_scheduler"],
+    ...["news held-restore", "shop held-restore"],
+  ]);
+
+  harness.resetScript();
+  harness.script().facts = { "failure holds": [{ site: "wiki", reason: "failure", events: events.slice(0, 1) }] };
+  expect((await harness.type("/site resume demo wiki")).result.text).toContain("events run again");
+  const resumed = harness.script().changes.filter((change) => order.test(change));
+  expect(resumed.map((change) => change.replace(/^\w+ /, ""))).toEqual([
+    "site_wiki.e",
+    "wiki held-restore",
+    "wiki held-failure",
+  ]);
+  harness.resetScript();
 });
 
 test("a time that the backups lack is refused once, and the last restore point is restored on the same machines", async () => {

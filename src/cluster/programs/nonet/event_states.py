@@ -115,6 +115,19 @@ def quote_utf8(text: str) -> str:
     return quote_bytes(text.encode(), "utf8mb3")
 
 
+def format_character_sets(event: Event) -> str:
+    """For SET, before `format_alteration`."""
+    return f"character_set_client = {quote_utf8(event.character_set)}, collation_connection = {quote_utf8(event.collation)}"
+
+
+def format_alteration(event: Event, status: str) -> str:
+    """A statement that changes the status of an event, and keeps its definer."""
+    user, _, host = event.definer.rpartition("@")
+    name = quote_name(event.database, event.name)
+    alter = f"ALTER DEFINER={quote_name(user)}@{quote_name(host)} EVENT {name} {CLAUSES[status]}"
+    return f"EXECUTE IMMEDIATE {quote_utf8(alter)}"
+
+
 def set_state(ask: Ask, event: Event, state: EventState, as_replicated: bool = False) -> None:
     """
     Gives an event a status on this server alone, unless it was changed since it was read.
@@ -122,18 +135,14 @@ def set_state(ask: Ask, event: Event, state: EventState, as_replicated: bool = F
     Only ALTER EVENT tells the scheduler. It also overwrites the event's definer, character sets and time of change with
     those of the session, so the session takes them over, or they are put back.
     """
-    user, _, host = event.definer.rpartition("@")
-    name = quote_name(event.database, event.name)
-    alter = f"ALTER DEFINER={quote_name(user)}@{quote_name(host)} EVENT {name} {CLAUSES[state.status]}"
     row = f"db = {quote_utf8(event.database)} AND name = {quote_utf8(event.name)}"
     last_executed = "last_executed" if state.last_executed is None else quote_utf8(state.last_executed)
     originator = "0" if as_replicated else "originator"
-    ask(f"""SET sql_log_bin = 0, lock_wait_timeout = 10, time_zone = '+00:00',
-      character_set_client = {quote_utf8(event.character_set)}, collation_connection = {quote_utf8(event.collation)}//
+    ask(f"""SET sql_log_bin = 0, lock_wait_timeout = 10, time_zone = '+00:00', {format_character_sets(event)}//
     FOR found IN (SELECT created, modified, definer, db_collation FROM mysql.event
         WHERE {row} AND status = '{event.state.status}' AND UNIX_TIMESTAMP(modified) = {event.state.modified}) DO
       UPDATE mysql.event SET last_executed = {last_executed} WHERE {row};
-      EXECUTE IMMEDIATE {quote_utf8(alter)};
+      {format_alteration(event, state.status)};
       UPDATE mysql.event SET created = found.created, modified = found.modified, definer = found.definer,
         db_collation = found.db_collation, originator = {originator} WHERE {row};
     END FOR//""")

@@ -8,4 +8,7 @@ shift 3
 exec 8>"/run/lock/worker-$site-$number"
 flock -n 8 || exit 0
 [ -d "$folder" ] || exit 0
+# A restore holds the workers of a site whose data may be incomplete.
+holds=/srv/www/sites/$site/cron
+if [ -e "$holds/.held-restore" ] || [ -e "$holds/.held-failure" ]; then exit 0; fi
 SITE_SETTINGS=true SITE_UNIT=worker-$number /usr/lib/nonet/in_site "$site" infinity "$folder" "$@" 2>&1 8>&- | logger -t "worker-$site"

@@ -6,6 +6,13 @@ site=$1 job=$2 folder=$3
 minute=$(date -u +%Y%m%dT%H%M)
 shift 3
 claims=/srv/www/sites/$site/cron
+# The site's own jobs are job1, job2 and so on. The others are Nonet's.
+case $job in job*)
+  # A restore holds the jobs of a site whose data may be incomplete.
+  if [ -e "$claims/.held-restore" ] || [ -e "$claims/.held-failure" ]; then exit 0; fi
+  export SITE_SETTINGS=true
+  ;;
+esac
 claim=$claims/$job-$minute
 # A file for each minute: one for all of them would never grow old, and can have 65,000 links.
 own=$claim.$(uname -n)
@@ -21,8 +28,6 @@ if ! flock -n 9; then
   exit 0
 fi
 began=$(stat -c %Y "$own")
-# The site's own jobs are job1, job2 and so on. The others are Nonet's.
-case $job in job*) export SITE_SETTINGS=true ;; esac
 # What it leaves in the background keeps no other turn from coming: Laravel has one job, which begins all others each minute.
 end="ended $minute $$"
 # shellcheck disable=SC2016

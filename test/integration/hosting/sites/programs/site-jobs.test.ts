@@ -64,6 +64,18 @@ test("one of the web servers runs a job, each time that it is due", async () => 
   expect(await runJob("20261221T1002", "web4")).toBe("done\n");
 });
 
+test.each(["restore", "failure"])("jobs and workers wait while a %s holds them", async (reason) => {
+  const hold = join(root, `shop/cron/.held-${reason}`);
+  const startBoth = async () => [
+    await runJob(reason, "web1"),
+    await text(begin("keep_worker", [reason, root, "echo", "begun"]).stdout),
+  ];
+  writeFileSync(hold, "");
+  expect(await startBoth()).toEqual(["", ""]);
+  rmSync(hold);
+  expect(await startBoth()).toEqual(["done\n", "begun\n"]);
+});
+
 test("nothing is left of a job after some hours, however often it runs", async () => {
   const claims = join(root, "shop/cron");
   await runJob("20261221T1003", "web1");
