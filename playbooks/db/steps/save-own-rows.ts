@@ -22,32 +22,42 @@ import type { ReturningNode } from "../../steps/pair/returning-node.ts";
 const SavedData = z.object({ said: z.string(), keptIn: z.string().exactOptional() });
 export type SavedData = z.infer<typeof SavedData>;
 
+/** Each table takes a program on both nodes and about a second, while the cluster may lack its standby. */
+const mostSavedTables = 500;
+
 /**
- * Saves the rows and definitions that only the standby has, as a step. If they cannot all be read, the result names a folder
- * instead, in which the re-clone has to keep all files of the standby.
+ * Saves the rows and definitions that only the standby has, as a step. If they cannot all be read, or too many tables differ, the
+ * result names a folder instead, in which the re-clone has to keep all files of the standby.
  */
 export function saveOwnData(run: Run, pair: ReturningNode): Promise<SavedData> {
   const { cluster, node } = pair;
   return run.step({ ...nodeStep(node, "save rows", "Save what exists only"), value: SavedData }, async (context) => {
     await backUpBinaryLogs(context, cluster, `${run.id}-${node.name}`);
     const files = await observeValue(context, () => saveTables(context, pair, run.id));
-    if (!files.known) {
+    const keepFiles = (cause: string, detail = `${cause}.`) => {
       const keptIn = locateReplacedFiles(run.id);
-      const said = `Not all of the former data of ${node.name} could be read, so its files stay in ${keptIn} there until you delete them.`;
-      return { sentence: `All its files are kept instead: ${files.why}`, value: { said, keptIn } };
-    }
+      const said = `${cause}, so its files stay in ${keptIn} there until you delete them.`;
+      return { sentence: `All its files are kept instead: ${detail}`, value: { said, keptIn } };
+    };
+    if (!files.known) return keepFiles(`Not all of the former data of ${node.name} could be read`, files.why);
+    if (files.value === null) return keepFiles(`More than ${mostSavedTables} tables of ${node.name} differ`);
     if (files.value.length === 0) return { sentence: "It has no rows of its own.", value: { said: "" } };
     const said = `What only ${node.name} had is in ${replacedRowsFolder} there: ${nameSome(files.value)}.`;
     return { sentence: said, value: { said }, changed: files.value.length };
   });
 }
 
-/** Compares all tables anew, because an earlier comparison would miss what was written by hand since. Returns the names of the files. */
+/**
+ * Compares all tables anew, because an earlier comparison would miss what was written by hand since. Returns the names of the files,
+ * or `null` if there are too many tables to save one by one.
+ */
 async function saveTables(context: PlanContext, { cluster, node, from }: ReturningNode, runId: string) {
   const { different, uncompared } = await compareDatabases(context, cluster, fullPace);
   const doubtful = new Set([...different, ...uncompared].map(({ name }) => name));
   const { ofStandby } = await listTables(context, cluster);
-  for (const table of ofStandby.filter((one) => doubtful.has(formatName(one)))) {
+  const tables = ofStandby.filter((one) => doubtful.has(formatName(one)));
+  if (tables.length > mostSavedTables) return null;
+  for (const table of tables) {
     context.report(`Looking for its own rows in ${formatName(table)}.`);
     const send = [from, printRowHashes(table)] as const;
     await pipeNodes(context, cluster, send, [node, saveOwnRows(table, runId)], { beginsLate: true });

@@ -68,6 +68,16 @@ describe("the first button ends with equal copies", { timeout: 240_000 }, () => 
     expect(bot.pair.sql(2, "SELECT * FROM site_shop.u")).toBe(seen);
   });
 
+  test("with the standby's files kept, where too many tables differ to save each", full, async () => {
+    const bot = await openStandbyBot();
+    const tables = Array.from({ length: 501 }, (_, at) => `CREATE TABLE site_shop.own${at} (id INT);`);
+    await bot.play([damage(tables.join(""))]);
+    const { result } = await bot.give(`${repair} site_shop.own0`);
+    expect(result).toMatchObject({ ok: true, text: expect.stringContaining("More than 500 tables of db2 differ") });
+    const [kept = "", ...others] = readdirSync(locateSaved(bot));
+    expect([existsSync(join(locateSaved(bot), kept, "site_shop/own500.ibd")), others]).toEqual([true, []]);
+  });
+
   test("with both triggers, after a migration has dropped a column that one of them reads; nothing runs unasked", async () => {
     const bot = await openStandbyBot();
     await bot.play([
