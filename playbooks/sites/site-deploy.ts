@@ -65,15 +65,17 @@ export const siteDeploy = playbook({
     const liveCommit = findCommit(releases, releases.current);
     const [live = ""] = /^[0-9a-f]{7,}\b/.exec(liveCommit ?? "") ?? [];
     const query = { site: site.name, git: source.git, ref: input.commit ?? input.ref ?? source.ref, live };
-    const commit = requireCommit(cluster, query, await lookUpCommit(context, cluster, query));
-    const described = describeCommit(commit, live);
+    // A stored plan of 0.4.0 pins no commit. It is made again as it was approved: for whatever its branch has at the start.
+    const isUnpinned = context.isAgain === true && input.commit === undefined;
+    const commit = isUnpinned ? null : requireCommit(cluster, query, await lookUpCommit(context, cluster, query));
+    const { summary: news, warnings = [], explanation = [] } = commit === null ? {} : describeCommit(commit, live);
 
     const have = liveCommit ?? releases.current;
-    const want = `${shortenCommitId(commit.id)} of ${source.git}`;
+    const want = `${commit === null ? query.ref : shortenCommitId(commit.id)} of ${source.git}`;
     const commands = completeSite(site).migrate.map((words) => words.join(" "));
     const summary = joinSentences(
-      `Deploys ${nameCommit(query, commit)} to ${joinWithAnd(webs.map((web) => web.name))} as ${site.name}.`,
-      described.summary,
+      `Deploys ${commit === null ? want : nameCommit(query, commit)} to ${joinWithAnd(webs.map((web) => web.name))} as ${site.name}.`,
+      news,
       commands.length > 0 && `Runs ${joinWithAnd(commands)} for it.`,
     );
     return {
@@ -81,14 +83,9 @@ export const siteDeploy = playbook({
       impact: "No outage expected. Visitors get the new release from all web servers at once.",
       // Migrations may drop tables and columns.
       losses: commands.length === 0 ? [] : [{ kind: "rows", site: site.name, isPossible: true }],
-      ...(described.warnings.length > 0 && { warnings: described.warnings }),
-      explanation: listSentences(...described.explanation, site.app !== "static" && describeSafetyCopy(context, site)),
-      input: {
-        cluster: input.cluster,
-        site: site.name,
-        ...(input.ref !== undefined && { ref: input.ref }),
-        commit: commit.id,
-      },
+      ...(warnings.length > 0 && { warnings }),
+      explanation: listSentences(...explanation, site.app !== "static" && describeSafetyCopy(context, site)),
+      ...(commit !== null && { input: z.json().parse({ ...input, commit: commit.id }) }),
       changes: siteChanges(cluster, site.name, { field: "release", have, want }),
     };
   },

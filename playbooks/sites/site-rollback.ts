@@ -41,7 +41,9 @@ export const siteRollback = playbook({
     const hasMigrations = completeSite(site).migrate.length > 0;
     const migrated = hasMigrations ? releases.kept.filter(({ name }) => name > earlier.name) : [];
     const summary = `Rolls ${site.name} back to release ${earlier.name}. ${describeMigrations(migrated, copies)}`;
-    return { summary, input: { ...input, release: earlier.name }, changes: siteChanges(cluster, site.name, change) };
+    // Only a first plan settles the input.
+    const settled = context.isAgain !== true && { input: { ...input, release: earlier.name } };
+    return { summary, ...settled, changes: siteChanges(cluster, site.name, change) };
   },
 
   async run(run, input) {

@@ -15,7 +15,7 @@ export function lookUpCommit(simulated: SimulatedCluster, { site, ref, live }: C
   const id = isId ? CommitId.safeParse(built?.["commit"] ?? ref).data : sha256(`${site} ${ref}`).slice(0, 40);
   if (id === undefined || ref === "missing") return { state: "missing" };
 
-  const commit = { id, subject: String(built?.["ref"] ?? ref) };
+  const commit = { id, subject: built === undefined ? ref : String(built["ref"]) };
   const newest = id.startsWith(live) ? [] : [commit];
   return { state: "found", ...commit, sinceLive: live === "" ? null : { added: newest.length, removed: 0, newest } };
 }

@@ -201,7 +201,7 @@ test("the card of a deploy that failed leads there where no copy could be made b
       ? Promise.reject(new OpsError({ code: "action_failed", node: target.node, message: "No space left on device." }))
       : Promise.resolve();
   const { result } = await harness.type("/site deploy demo shop broken");
-  const [back] = result.next ?? [];
+  const back = result.next?.find(({ isOptional }) => isOptional);
   expect(back?.command).toMatch(/^\/site restore demo shop \d{4}-\d\d-\d\d [\d:]{8} [+-][\d:]{5}$/);
   calm();
   expect((await harness.type(back?.command ?? "")).result.ok).toBe(true);
