@@ -36,7 +36,7 @@ export interface Commit {
 }
 
 /** How a commit differs from the live one. */
-export interface CommitDifference {
+interface CommitDifference {
   /** Numbers of commits that only the new one has, and that only the live one has. */
   readonly added: number;
   readonly removed: number;
