@@ -195,6 +195,19 @@ describe.runIf(canStore)("files of a site that goes live between two backups", {
     await site.expectRestores();
   });
 
+  test("are not taken from a backup that ran during the switch", async () => {
+    const site = await openSite("files/site");
+    site.change(fill("versions/20261222000000/files", "new"));
+    await site.backUp();
+    const began = await site.noteMoment();
+    await site.goLive("20261222000000", ["."]);
+    // It began before the switch, and came to the live folder after it.
+    await site.node.backUpAt(began, await awaitNextSecond());
+    await site.noteMoment();
+    await site.backUp();
+    await site.expectRestores();
+  });
+
   test("come back around an import and its undo, of which no backup has the first record", async () => {
     const site = await openSite("files/site");
     await site.backUp();
