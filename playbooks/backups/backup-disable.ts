@@ -30,7 +30,8 @@ export const backupDisable = playbook({
     const remaining = describeRemaining({ region: access.region, buckets: bucketNames(access) });
     return {
       summary: `Stops all backups of ${name}: later mistakes or break-ins cannot be undone. ${remaining}`,
-      impact: "No outage, but nothing that is written from now on can be restored.",
+      impact: "No outage expected.",
+      losses: [{ kind: "copy", name: "the backups of all that is written from now on" }],
       changes: backupChanges(nodes, { have: `in ${access.region ?? access.endpoint}`, want: "nowhere" }),
     };
   },

@@ -39,6 +39,8 @@ export const backupSettle = playbook({
       summary:
         "Clears these alarms. Backups that others deleted can be recovered for 30 more days, then they are gone: " +
         alarms.join(" "),
+      impact: "No outage expected.",
+      losses: [{ kind: "copy", name: "backups that others have deleted, after 30 more days", isPossible: true }],
       changes: [{ node: cluster, operation: "backup alarms", key: "buckets", changes: [change] }],
       fingerprint: sha256(alarms.join("\n")),
     };

@@ -37,9 +37,14 @@ export const build = playbook({
   summary: "Build a cluster, or bring it back to its blueprint, and check it from outside",
   access: "operator",
   version: 6,
-  input: clusterInput,
+  input: clusterInput.extend({
+    sites: z
+      .enum(["empty"])
+      .optional()
+      .describe("empty: start from scratch, although a deleted cluster has left backups"),
+  }),
   risk: "reversible",
-  plan: (context, input) => planBuild(context, input.cluster),
+  plan: (context, input) => planBuild(context, input.cluster, input.sites === "empty"),
 
   async run(run, input) {
     const step = { name: "blueprint", title: "Check the blueprint", value: Blueprint };

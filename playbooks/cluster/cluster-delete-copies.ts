@@ -21,6 +21,8 @@ export const clusterDeleteCopies = playbook({
     const changes = [{ field: "kept", have: "yes", want: "no" }];
     return {
       summary: `Deletes the copies of the databases of ${name} on ${keeper}: ${joinWithAnd(names)}. They are from before an upgrade; the databases themselves stay as they are.`,
+      impact: "No outage expected.",
+      losses: names.map((copy) => ({ kind: "copy", name: `the database copy ${copy}` })),
       changes: names.map((copy) => ({ node: keeper, operation: "database copy", key: copy, changes })),
     };
   },

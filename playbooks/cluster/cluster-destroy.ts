@@ -1,15 +1,29 @@
 import { z } from "zod";
 import { observeValue } from "../../src/cluster/observation/query-node.ts";
-import { clusterTag, type Labelled } from "../../src/core/cluster/cluster.ts";
+import { Cluster, clusterTag, type Labelled } from "../../src/core/cluster/cluster.ts";
 import { listGroupLabels, listOwnMachines } from "../steps/machines/labels.ts";
 import { sha256 } from "../../src/core/util/hash.ts";
-import { playbook, runInParallel, type HelpfulResult, type PlanContext } from "../../src/core/run/playbook.ts";
+import {
+  playbook,
+  runInParallel,
+  type HelpfulResult,
+  type PlanContext,
+  type Run,
+} from "../../src/core/run/playbook.ts";
 import { storageBillingHint } from "../../src/core/cluster/object-storage.ts";
+import type { Loss } from "../../src/core/run/loss.ts";
+import { findBuiltCluster } from "../../src/core/run/built-cluster.ts";
+import { OpsError } from "../../src/core/util/errors.ts";
 import { pluralize } from "../../src/core/util/format.ts";
 import type { Services } from "../../src/core/run/services.ts";
-import { describeLastBackup, isBackedUp, makeLastBackup } from "../steps/backups/last-backup.ts";
+import { describeLastBackup, isBackedUp } from "../steps/backups/last-backup.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
+import { withLastBackup } from "../region/steps/hand-over.ts";
+import { adminOf } from "../steps/load-cluster.ts";
+import { forgetExports } from "../steps/machines/retired-exports.ts";
+import { listAdminLosses } from "../steps/machines/disk-losses.ts";
+import { listMailLosses } from "../steps/web/hand-over-mail.ts";
 import { requireUnlocked } from "../steps/machines/require-unlocked.ts";
 
 /** A cluster may have machines although its blueprint is gone. */
@@ -37,7 +51,6 @@ const Machine = z.object({
 });
 type Machine = z.infer<typeof Machine>;
 
-/** Web servers go before the last backup, so that no site writes after it. */
 const ListedMachine = Machine.extend({ waitsForBackup: z.boolean().default(false) });
 
 /** Adds the addresses that people have reserved. A machine whose addresses cannot be read can still be deleted. */
@@ -80,10 +93,8 @@ export const destroy = playbook({
       summary: `Deletes ${pluralize(ours.length, "machine")} with all data.${kept}${describeReserved(await addReserved(context, name, ours))}`,
       omitsAddressWarning: true,
       deletes: ours.map(({ node, label, id }) => ({ node, label, id, monthlyUsd: null })),
-      impact: joinSentences(
-        "All sites go offline; their live data and addresses are lost. Backups, if any, are kept and still billed.",
-        await describeLastBackup(context, name),
-      ),
+      impact: joinSentences("All sites go offline.", await describeBackups(context, name)),
+      losses: ours.length === 0 ? [] : await listLosses(context, name),
       cost: "these machines are no longer billed",
       usualSeconds: 30,
       fingerprint: sha256(JSON.stringify(ours.map(({ id }) => id))),
@@ -98,19 +109,18 @@ export const destroy = playbook({
       const hasBackups = await isBackedUp(context, name);
       const value = (await addReserved(context, name, found.ours)).map((machine) => ({
         ...machine,
-        waitsForBackup: hasBackups && !machine.node.startsWith("web"),
+        waitsForBackup: hasBackups,
       }));
       return { sentence: `${pluralize(value.length, "machine")} found.`, value };
     });
     const deleteMachine = ({ id, label, node }: Machine) =>
       run.step({ name: `delete ${node}`, title: `Delete ${node}`, node }, async (context) => {
+        await forgetExports(run.services, name, { label });
         await cloud.deleteNode(id, clusterTag(name), context);
         return { sentence: `${label} is deleted.`, changed: 1 };
       });
-    const { first = [], last = [] } = Object.groupBy(ours, ({ waitsForBackup }) => (waitsForBackup ? "last" : "first"));
-    await run.parallel(first, deleteMachine);
-    const losses = last.length > 0 && (await makeLastBackup(run, name));
-    await run.parallel(last, deleteMachine);
+    const missing = ours.some(({ waitsForBackup }) => waitsForBackup) && (await backUpOrAsk(run, name));
+    await run.parallel(ours, deleteMachine);
     const cleanup = { name: "forget", title: "Check for leftovers", value: z.array(z.string()) };
     const left = await run.step(cleanup, async (context) => {
       await deleteGroups(context, name, ours);
@@ -126,9 +136,73 @@ export const destroy = playbook({
       return { sentence: value.length === 0 ? "No machine is left." : `Still there: ${value.join(", ")}.`, value };
     });
     const end = await describeEnd(run.services, name, left, ours);
-    return { ...end, verdict: joinSentences(end.verdict, losses) };
+    return { ...end, verdict: joinSentences(end.verdict, missing) };
   },
 });
+
+async function describeBackups(context: PlanContext, name: string): Promise<string> {
+  const { backups } = context.services.vault;
+  if ((await backups.read(name)) !== null)
+    return joinSentences("The backups are kept and still billed.", await describeLastBackup(context, name));
+  return (await backups.readIdle(name))?.wereUsed === true
+    ? "Backups are off, so no last one is made. The earlier ones are kept and still billed."
+    : "There are no backups, so nothing can be restored.";
+}
+
+/** With backups, undelivered mail goes into the last one. */
+async function listLosses(context: PlanContext, name: string): Promise<Loss[]> {
+  const cluster = await findBuiltCluster(context.services, name);
+  const mail: Loss[] =
+    cluster !== undefined && (await isBackedUp(context, name))
+      ? await listMailLosses(context, cluster, cluster.nodes)
+      : [{ kind: "mail" }];
+  const ofAdmin = cluster === undefined ? [] : await listAdminLosses(context, cluster, adminOf(cluster));
+  return [
+    { kind: "rows" },
+    { kind: "files" },
+    ...mail,
+    ...ofAdmin.filter(({ kind }) => kind === "copy"),
+    { kind: "address", name: "the machines' addresses" },
+    { kind: "log", name: "all logs" },
+  ];
+}
+
+/**
+ * Makes a last backup, and asks before a cluster is deleted without a complete one. Returns sentences about what the backups lack.
+ * @throws OpsError `backup_failed` without a yes; the sites are served again then
+ */
+async function backUpOrAsk(run: Run, name: string): Promise<string> {
+  const step = { name: "cluster", title: "Read the inventory", value: Cluster.nullable() };
+  const cluster = await run.step(step, async () => {
+    const value = (await findBuiltCluster(run.services, name)) ?? null;
+    return { sentence: `${name} is ${value === null ? "not " : ""}completely built.`, value };
+  });
+  let lacking = "";
+  const confirm = async ({ missing }: { readonly missing: string }) => {
+    lacking = missing;
+    if (missing === "") return;
+    const onlyOn = "these machines";
+    const outcome = await run.ask({
+      name: "without backup",
+      title: "Decide without a last backup",
+      risk: "dataloss",
+      losses: [{ kind: "rows", onlyOn }, { kind: "files", onlyOn }, { kind: "mail" }],
+      evidence: { facts: [["why", missing]] },
+      question: `The last backup of ${name} is incomplete. Delete its machines all the same?`,
+      otherwise: "no machine is deleted",
+    });
+    if (outcome === "approved") return;
+    throw new OpsError({
+      code: "backup_failed",
+      message: `No machine was deleted, because the last backup of ${name} is incomplete. ${missing}`,
+      hint: `See /backup status ${name}, then run the same command again.`,
+      next: [{ command: `/backup status ${name}`, label: "Show the backups" }],
+    });
+  };
+  if (cluster === null) await confirm({ missing: "The cluster is not completely built, so no node can make one." });
+  else await withLastBackup(run, cluster, true, confirm);
+  return lacking;
+}
 
 /** Linode deletes no placement group that has members. One with machines of others stays, and costs nothing. */
 async function deleteGroups(context: PlanContext, name: string, deleted: readonly { readonly id: number }[]) {

@@ -23,7 +23,7 @@ export const plan = playbook({
   async run(run, { cluster: name }) {
     const step = { name: "plan", title: `Compare ${name} with its blueprint`, value: Plan };
     const plan = await run.step(step, async (context) => {
-      const value = completePlan(build, { cluster: name }, await planBuild(context, name));
+      const value = completePlan(build, { cluster: name }, await planBuild(context, name, true));
       return { sentence: value.summary, value };
     });
     const columns = ["node", "item", "current", "planned"];

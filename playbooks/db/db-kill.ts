@@ -49,6 +49,7 @@ export const dbKill = playbook({
       input: { ...input, node: node.name },
       summary: `Ends session ${session.id} of ${describeClient(cluster, session)} on ${node.name}. For ${formatDuration(ageOf(session) * 1000)}: ${describeWork(session)}`,
       impact: `No outage expected. Its client gets an error${rollback ?? ""}.`,
+      losses: mayWrite(session) ? [{ kind: "transaction", name: `what session ${session.id} has not committed` }] : [],
       warnings: listSentences(warning),
       changes: [
         {

@@ -17,7 +17,7 @@ export const mailDelete = playbook({
     until: MailUntil,
   }),
   risk: "reversible",
-  impact: "These mails are not delivered.",
+  impact: "No outage expected.",
   plan: (context, move) =>
     planMailMove(context, move, "deleted", (mails) => `Deletes ${mails}. They can still be sent for seven days.`),
   async run(run, move) {

@@ -1,5 +1,5 @@
 import { dbWriter } from "../../src/cluster/pair/desired/floating.ts";
-import { isAhead, findCurrentRecord } from "../../src/cluster/pair/checks/sync/record.ts";
+import { isAhead, isDataRole, findCurrentRecord } from "../../src/cluster/pair/checks/sync/record.ts";
 import { syncState } from "../../src/cluster/pair/ops/facts/sync-state.ts";
 import { currentHolder } from "../../src/cluster/pair/checks/readiness.ts";
 import { waitForCheck } from "../steps/wait-until-true.ts";
@@ -35,7 +35,11 @@ import { findWayBack, findNode, loadNode } from "../steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "../steps/inspection/compare-inspections.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
-import { describeLostWrites, type LostWrites } from "../../src/cluster/pair/checks/sync/lost-writes.ts";
+import {
+  declareLostWrites,
+  describeLostWrites,
+  type LostWrites,
+} from "../../src/cluster/pair/checks/sync/lost-writes.ts";
 import type { PlannedChange } from "../../src/core/run/plan.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { acceptLoss, findLoss, keepPlannedLoss } from "../failover/steps/accept-loss.ts";
@@ -107,6 +111,12 @@ export const nodeConfirmDead = playbook({
         describeSilence(silence, node),
         isQuorate || lost !== null ? "" : describeAge(silence, node),
       ),
+      impact: `${peer.name} takes over.`,
+      losses: [
+        isDataRole(node.role)
+          ? declareLostWrites(lost ?? "unknown", node)
+          : { kind: "transaction", name: `the requests that are under way on ${node.name}`, isPossible: true },
+      ],
       // Who approved the death of a machine that is off has not approved that of one that may run.
       fingerprint: [
         silence.defect ?? (isOff ? "" : "may be running"),

@@ -27,7 +27,9 @@ import { addOutage } from "../steps/rollout/assess-rollout.ts";
 import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { withPeerSystem } from "./steps/upgrade-system.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
-import { assessNodeLoss, type DataLoss } from "../../src/cluster/observation/data-loss.ts";
+import { declareLostWrites } from "../../src/cluster/pair/checks/sync/lost-writes.ts";
+import { listDiskLosses } from "../steps/machines/disk-losses.ts";
+import { noLoss, type DataLoss } from "../../src/cluster/observation/data-loss.ts";
 import { docsPath } from "../../src/core/command/command-line.ts";
 import { firstUpdatesNote } from "../steps/machines/update-new-machine.ts";
 import { roleSteps } from "../steps/roles.ts";
@@ -144,7 +146,11 @@ async function planReplace(
     ),
     explanation: [`Its ${kept} stay.`, firstUpdatesNote],
     risk: loss.risk,
-    ...(loss.risk !== "dataloss" && { impact: addOutage(preparation, impact).impact }),
+    impact: addOutage(preparation, impact).impact,
+    losses: [
+      ...(loss.risk === "dataloss" ? [declareLostWrites("unknown", node)] : []),
+      ...(await listDiskLosses(context, cluster, [node])),
+    ],
     changes: [
       ...plannedRoleChange(cluster, node, leave),
       { node: node.name, operation: "machine", key: node.name, changes: [change] },
@@ -161,6 +167,6 @@ async function assessLoss(
 ): Promise<DataLoss> {
   const peer = peerOf(cluster, node);
   const { data } = roleSteps[node.role];
-  if (peer === undefined || data === undefined) return assessNodeLoss(node);
+  if (peer === undefined || data === undefined) return noLoss("It holds no data of the sites.");
   return data.assessLoss(context, { cluster, node, from: peer }, active === true);
 }

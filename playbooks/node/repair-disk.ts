@@ -32,7 +32,7 @@ export const repairDisk = playbook({
   access: "operator",
   input: clusterInput.extend({ node: NodeName }),
   risk: "reversible",
-  impact: "No outage expected. Deleted logs cannot be brought back.",
+  impact: "No outage expected.",
 
   async plan(context, input) {
     const { cluster, node } = await loadNode(context.services, input);
@@ -42,6 +42,10 @@ export const repairDisk = playbook({
     const total = formatSize(kinds.reduce((sum, kind) => sum + sizes[kind].bytes, 0));
     return {
       summary: `Frees about ${total} on ${node.name}: ${joinWithAnd(kinds.map((kind) => `${kind} ${describeUsage(sizes[kind])}`))}.`,
+      // Packages can be downloaded again.
+      losses: kinds
+        .filter((kind) => kind !== "package cache")
+        .map((kind) => ({ kind: "log", name: `${descriptions[kind]} on ${node.name}` })),
       // Without the sizes, which grow while the plan waits for its approval.
       changes: kinds.map((kind) => ({
         node: node.name,

@@ -1,13 +1,20 @@
 import { z } from "zod";
-import { Blueprint, labelPrefix } from "../../src/core/cluster/cluster.ts";
-import { generationOf, hasUnexportedWrites } from "../../src/core/cluster/generation.ts";
-import { playbook } from "../../src/core/run/playbook.ts";
+import { Blueprint, labelPrefix, nodeLabel } from "../../src/core/cluster/cluster.ts";
+import {
+  generationOf,
+  hasUnexportedWrites,
+  isFullyBackedUp,
+  type Generation,
+} from "../../src/core/cluster/generation.ts";
+import type { Loss } from "../../src/core/run/loss.ts";
+import { playbook, type PlanContext } from "../../src/core/run/playbook.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { joinWithAnd, pluralize } from "../../src/core/util/format.ts";
 import { awaitsRestore } from "../backups/steps/plan-restore.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { listSentences } from "../steps/join-text.ts";
-import { loadBlueprint } from "../steps/load-cluster.ts";
+import { loadAppliedBlueprint, loadBlueprint } from "../steps/load-cluster.ts";
+import { isExportedTo } from "../steps/machines/retired-exports.ts";
 import { requireUnlocked } from "../steps/machines/require-unlocked.ts";
 import { deleteGeneration, listGenerationMachines, priceMachines } from "./steps/generations.ts";
 
@@ -33,21 +40,17 @@ export const clusterDeleteRetired = playbook({
     requireUnlocked(machines);
     const regions = [...new Set(machines.map(({ region }) => region))];
     const unrestored = [...new Set(generations.flatMap((generation) => generation.unrestored ?? []))];
-    // The generation that an export came from may be deleted and forgotten by now.
-    const mayHaveExport = generations.some(
-      ({ state, blueprint }) => state === "retired" && generationOf(blueprint) > 1,
-    );
+    const unexported = await listUnexported(context, name, generations);
     return {
       summary: `Deletes ${pluralize(machines.length, "machine")} beside ${name}${regions.length === 0 ? "" : `, in ${joinWithAnd(regions)}`}.`,
       impact: `None for visitors. Whoever still has an old address of ${name} no longer gets an answer.`,
       warnings: listSentences(
-        generations.some(hasUnexportedWrites) &&
+        unexported.length > 0 &&
           `They have the only copy of what was written after their last backup. /cluster export-retired ${name} saves it.`,
         unrestored.length > 0 &&
           `They may have the only copy of data of ${joinWithAnd(unrestored)}, which the backups did not bring back. No export has those.`,
-        mayHaveExport &&
-          "If an earlier failover had an export, it is on an admin1 that is retired by now: fetch it first.",
       ),
+      losses: listLosses(generations, unexported),
       omitsAddressWarning: true,
       deletes: await priceMachines(context, machines),
       changes: generations.map(({ blueprint, state }) => ({
@@ -76,6 +79,35 @@ export const clusterDeleteRetired = playbook({
     };
   },
 });
+
+/** The generations that may have the only copy of some writes. An export on an admin1 that is retired by now goes with it. */
+async function listUnexported(
+  { services }: PlanContext,
+  name: string,
+  generations: readonly Generation[],
+): Promise<Generation[]> {
+  const admin = { label: nodeLabel(await loadAppliedBlueprint(services, name), "admin1") };
+  return generations.filter((one) =>
+    hasUnexportedWrites(isExportedTo(one, admin) ? one : { ...one, exportedTo: undefined }),
+  );
+}
+
+function listLosses(generations: readonly Generation[], unexported: readonly Generation[]): Loss[] {
+  const onlyOn = "the retired machines";
+  const retired = generations.filter(({ state }) => state === "retired");
+  const losses: Loss[] = [];
+  if (unexported.length > 0) losses.push({ kind: "rows", onlyOn }, { kind: "files", onlyOn });
+  for (const site of new Set(retired.flatMap(({ unrestored = [] }) => unrestored)))
+    losses.push({ kind: "rows", site, onlyOn, isPossible: true }, { kind: "files", site, onlyOn, isPossible: true });
+  if (retired.some((generation) => generation.blueprint.mail !== undefined && !isFullyBackedUp(generation)))
+    losses.push({ kind: "mail", onlyOn, isPossible: true });
+  // The generation that an export came from may be deleted and forgotten by now.
+  if (retired.some(({ blueprint }) => generationOf(blueprint) > 1))
+    losses.push({ kind: "copy", name: "the export of an earlier failover on a retired admin1", isPossible: true });
+  if (retired.length > 0)
+    losses.push({ kind: "copy", name: "the sites' exports and safety copies from before the move" });
+  return [...losses, { kind: "log", name: "the logs of these machines" }];
+}
 
 const unfinishedError = (name: string): OpsError =>
   new OpsError({

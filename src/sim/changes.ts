@@ -9,6 +9,7 @@ import { savedFiles, type SavedFiles } from "../cluster/machine/ops/saved-files.
 import { unit } from "../cluster/machine/ops/systemd.ts";
 import type { DesiredItem } from "../core/cluster/operation.ts";
 import type { Difference } from "../core/cluster/target.ts";
+import { handedOverMail } from "../features/hosting/mail/ops/mail.ts";
 import { removedSite } from "../features/hosting/sites/ops/site-copy.ts";
 import { currentReleaseFile } from "../features/hosting/sites/ops/site-release.ts";
 import { servedVersion } from "../features/hosting/sites/ops/site-version.ts";
@@ -59,7 +60,17 @@ export function applyDifference(states: NodeState, { item: { operation, key, wan
     states.set(stateName(teamKeys.name, "rootKeys"), { keys: findTeamKeys(reveal(File.parse(want).content)) });
   if (operation.name === savedFiles.name) saveOrRestore(states, history, want as SavedFiles);
   if (operation.name === removedSite.name) for (const name of listContentStates(key)) states.delete(name);
+  if (operation.name === handedOverMail.name) stopMailUnits(states);
+  if (operation.name === unit.name && key === "nonet-mail.socket")
+    states.delete(stateName(handedOverMail.name, "queue"));
   states.set(stateName(operation.name, key), want);
+}
+
+function stopMailUnits(states: NodeState): void {
+  for (const key of ["nonet-mail.socket", "nonet-mail.service", "nullmailer.service"]) {
+    const name = stateName(unit.name, key);
+    if (states.has(name)) states.set(name, { ...states.get(name), running: false });
+  }
 }
 
 /** What visitors get of a site. It is removed with the site, so that the next one of its name is empty. */

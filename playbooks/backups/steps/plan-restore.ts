@@ -1,6 +1,6 @@
 import { chooseRegions, describeSharedRegion } from "../../steps/machines/choose-regions.ts";
 import { listOwnMachines } from "../../steps/machines/labels.ts";
-import { backupKinds, type BackupAccess } from "../../../src/core/cluster/backup-access.ts";
+import { backupKinds, type BackupAccess, type BackupKind } from "../../../src/core/cluster/backup-access.ts";
 import type { CloudContext, CloudNode } from "../../../src/core/cluster/cloud.ts";
 import { unknownNodeChange } from "../../steps/rollout/plan-rollout.ts";
 import { nodeLabel, plannedNodes, type Blueprint, type ClusterName } from "../../../src/core/cluster/cluster.ts";
@@ -8,6 +8,7 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { findMoment } from "../../../src/core/util/moment.ts";
 import { badTime, readSaidMoment } from "../../../src/core/command/said-moment.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
+import type { Loss } from "../../../src/core/run/loss.ts";
 import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
@@ -66,7 +67,7 @@ export async function planRestore(
   if (isTimeFixed && moment !== null && access.restoring?.moment !== moment) throw otherTimeError(name);
 
   const planned = await planRestoredMachines(context, blueprint);
-  const newest = await describeNewestBackups(services, access, context);
+  const newest = await readNewestBackups(services, access, context);
 
   const { regions } = blueprint;
   const where =
@@ -77,7 +78,7 @@ export async function planRestore(
   return {
     ...planned,
     summary: joinSentences(
-      `${what} ${name}${where}, ${state}. ${newest} Later writes are lost.`,
+      `${what} ${name}${where}, ${state}. ${describeNewestBackups(newest)}`,
       moment === null ? "" : gapWarning,
     ),
     input: {
@@ -86,9 +87,13 @@ export async function planRestore(
       ...(moment !== null && { time: formatUnixSeconds(moment) }),
     },
     warnings: [...planned.warnings, ...describeSharedRegion(blueprint, access.region)],
-    impact: "What was written after the chosen backups is not restored.",
+    impact: "The sites are offline until their data is loaded.",
+    losses: [...listLaterWrites(newest, moment ?? (isTimeFixed ? readMoment(access) : null)), ...unbackedLosses],
   };
 }
+
+const readMoment = ({ restoring }: BackupAccess): number | null =>
+  restoring === undefined || restoring.moment === "latest" ? null : restoring.moment;
 
 /** Returns the blueprint in the regions that a restore builds in: its own, unless another one is wanted. */
 export const placeRestore = (
@@ -171,25 +176,35 @@ function checkMachines(
   });
 }
 
+/** Times are milliseconds since 1970. */
+interface NewestBackup {
+  readonly kind: Exclude<BackupKind, "bot">;
+  /** When it was stored. */
+  readonly at: number;
+  /** When the one before it was stored. A backup lacks what is written while it runs, and no bucket says when it began. */
+  readonly previous: number | undefined;
+}
+
 /**
  * Dates the newest backups by the objects in the buckets.
  * @throws OpsError `no_backups` if there are none
  */
-export async function describeNewestBackups(
+export function readNewestBackups(
   { cloud }: Services,
   access: BackupAccess,
   context: CloudContext,
-): Promise<string> {
+): Promise<NewestBackup[]> {
   const kinds = backupKinds.filter((kind) => kind !== "bot");
   const found = kinds.map(async (kind) => {
     const bucket = access.buckets[kind];
     const storage = await cloud.openObjectStorage(access.endpoint, bucket);
     const versions = storage.listVersions(bucket.bucket, `${kind}/snapshots/`, context);
 
-    let newest = 0;
+    const times: number[] = [];
     for await (const { isLatest, isMarker, modified } of versions)
-      if (isLatest && !isMarker) newest = Math.max(newest, modified.getTime());
-    if (newest > 0) return `${kind} of ${formatUnixSeconds(Math.floor(newest / 1000))}`;
+      if (isLatest && !isMarker) times.push(modified.getTime());
+    const [at, previous] = times.toSorted((a, b) => b - a);
+    if (at !== undefined) return { kind, at, previous };
 
     throw new OpsError({
       code: "no_backups",
@@ -197,5 +212,27 @@ export async function describeNewestBackups(
       hint: `If somebody has deleted them, locked versions are still there: see ${docsPath("runbooks.md")}.`,
     });
   });
-  return `The newest backups: ${joinWithAnd(await Promise.all(found))}.`;
+  return Promise.all(found);
 }
+
+export function describeNewestBackups(backups: readonly NewestBackup[]): string {
+  const dates = backups.map(({ kind, at }) => `${kind} of ${formatUnixSeconds(Math.floor(at / 1000))}`);
+  return `The newest backups: ${joinWithAnd(dates)}.`;
+}
+
+/** The writes that a restore lacks: those after the newest backups, or after a moment in seconds since 1970. */
+export const listLaterWrites = (backups: readonly NewestBackup[], moment: number | null = null): Loss[] =>
+  backups.map(({ kind, at, previous }) => {
+    const asked = moment === null ? Infinity : moment * 1000;
+    const since = previous === undefined ? (asked < at ? asked : undefined) : Math.min(asked, previous);
+    return {
+      kind: kind === "databases" ? "rows" : "files",
+      ...(since === undefined ? { onlyOn: "the former machines" } : { since }),
+    };
+  });
+
+/** What the storage has and no backup holds; `store_files.py` lists it. */
+export const unbackedLosses: readonly Loss[] = [
+  { kind: "session", name: "the visitors' sessions that PHP keeps in files" },
+  { kind: "copy", name: "the sites' exports and safety copies" },
+];

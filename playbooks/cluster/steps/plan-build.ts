@@ -5,6 +5,7 @@ import {
   lacksFloatingAddress,
   nodesWith,
   nodeLabel,
+  peerOf,
   plannedNodes,
   type Blueprint,
   type Inventory,
@@ -61,19 +62,27 @@ import { formatPrice } from "../../../src/core/cards/plan-lines.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";
 import { describeDueMoves, describeGroupLimits, readWebGroups } from "../../steps/machines/web-groups.ts";
 import { listServedSites } from "../../../src/core/settings/served-site.ts";
+import type { Loss } from "../../../src/core/run/loss.ts";
+import { listMemoryLosses } from "../../steps/machines/disk-losses.ts";
+import { listDroppedSettings } from "./dropped-settings.ts";
+import { planEarlierBackups } from "./earlier-backups.ts";
 import { planAddress } from "./plan-address.ts";
 
 /** Nine machines take four to six minutes in the lab, and about one more at Linode. */
 const usualSeconds = 360;
 
-/** The plan of `/cluster build`: machines to create, and differences on existing ones (one round trip each). */
-export async function planBuild(context: PlanContext, name: string): Promise<PlanDetails> {
+/**
+ * The plan of `/cluster build`: machines to create, and differences on existing ones (one round trip each).
+ * @param startsEmpty whether a cluster without machines may be built although it has backups
+ */
+export async function planBuild(context: PlanContext, name: string, startsEmpty = false): Promise<PlanDetails> {
   const { services } = context;
   const stored = await loadBlueprint(context, name);
   await refuseDuringRestore(services, name);
   const storedPrices = await checkAvailability(context, stored);
   const inventory = await services.clusters.inventory(name);
   const existing = await listMachines(services.cloud, stored, context);
+  const earlier = existing.length === 0 ? await planEarlierBackups(context, name, startsEmpty) : undefined;
   const configured = await services.clusters.configured(name);
   refuseFixedSettings(configured ?? stored, stored);
   refuseOtherRegions(stored, existing);
@@ -113,6 +122,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
       describeScaled(blueprint, configured),
     ),
     warnings: [
+      ...(earlier?.warnings ?? []),
       ...exposures,
       ...listAccessWarnings(services, planned.cluster, onNodes),
       ...warnings,
@@ -127,8 +137,9 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
       ...backups.explanation,
     ],
     impact,
+    losses: earlier?.losses ?? (await listLosses(context, planned.cluster, creates)),
     ...(existing.length === 0 && {
-      impact: "None; the cluster is new.",
+      impact: "No outage: the cluster is new.",
       omitsAddressWarning: true,
       cost: describeFirstCost(monthlyUsd, backups.storageUsd),
     }),
@@ -138,6 +149,18 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
     usualSeconds: creates.length === 0 ? 60 : usualSeconds,
     fingerprint: sha256(canonicalJson({ blueprint, labels: [...labels].toSorted(), changes: removeEffects(changes) })),
   };
+}
+
+async function listLosses(context: PlanContext, cluster: Cluster, creates: Plan["creates"]): Promise<Loss[]> {
+  const applied = await context.services.clusters.applied(cluster.blueprint.name);
+  const [database] = nodesWith(cluster, "db").filter((db) => creates.some(({ node }) => node === db.name));
+  const peer = database && peerOf(cluster, database);
+  const isCopied =
+    database !== undefined && peer !== undefined && isSetUp(peer) && creates.every(({ node }) => node !== peer.name);
+  return [
+    ...(isCopied ? await listMemoryLosses(context, cluster, database) : []),
+    ...(applied === undefined ? [] : listDroppedSettings(applied, cluster.blueprint)),
+  ];
 }
 
 function describeFirstSites(blueprint: Blueprint): string | false {

@@ -18,6 +18,8 @@ import {
   type Prices,
 } from "../../steps/machines/availability.ts";
 import { checkCreation } from "../../steps/machines/check-creation.ts";
+import { declareLogLoss } from "../../steps/machines/disk-losses.ts";
+import { listMailLosses } from "../../steps/web/hand-over-mail.ts";
 import { requireUnlocked } from "../../steps/machines/require-unlocked.ts";
 import { planCluster, nameNewAddresses, missingMachines } from "./plan-changes.ts";
 import { addOutage } from "../../steps/rollout/assess-rollout.ts";
@@ -55,9 +57,8 @@ export async function planScaling(context: PlanContext, name: string, count: num
   if (creates.length + deletes.length + changes.length === 0)
     throw sameSizeError(name, `${name} has ${pluralize(count, "web server")}`);
   const { risk, impact } =
-    deletes.length > 0
-      ? addOutage(rollout, "Less capacity. Open requests finish first, and no site data is deleted.")
-      : rollout;
+    deletes.length > 0 ? addOutage(rollout, "Less capacity. Open requests finish first.") : rollout;
+  const deleted = cluster?.nodes.filter((web) => deletes.some(({ node }) => node === web.name)) ?? [];
   const remarks = joinSentences(describeUnknownPrices(set.target, prices), rollout.note);
   const plan: PlanDetails = {
     summary: joinSentences(formatSummary(set.target, { creates, deletes, changes }), remarks),
@@ -71,6 +72,10 @@ export async function planScaling(context: PlanContext, name: string, count: num
             ...describeGroupLimits(set.target, await readWebGroups(context, set.target)),
           ],
     impact,
+    losses: [
+      ...(cluster === undefined ? [] : await listMailLosses(context, cluster, deleted)),
+      ...declareLogLoss(deletes.map(({ node }) => node)),
+    ],
     risk,
     creates,
     changes,

@@ -14,6 +14,7 @@ import {
 } from "../../../src/features/nights/temporary-servers.ts";
 import { joinSentences, listSentences } from "../../steps/join-text.ts";
 import { loadAppliedBlueprint, loadBlueprint } from "../../steps/load-cluster.ts";
+import { declareLogLoss } from "../../steps/machines/disk-losses.ts";
 import { planScaling } from "./plan-scale.ts";
 import { findTimedScaling, type TimedRequest, type TimedScaling } from "./timed-scaling.ts";
 
@@ -51,6 +52,7 @@ export async function planTimedScaling(context: PlanContext, request: TimedReque
       ...(base.explanation ?? []),
       `The return waits while a server is still needed, or ${name} is locked or not healthy, and says so. Open requests finish first.`,
     ],
+    losses: declareLogLoss(nodes),
     ...(count > max && { risk: "outage" }),
     changes: [planKeeping(nodes, `for ${duration}, then drain and delete`), ...(base.changes ?? [])],
     cost: await describeCost(context, scaling),

@@ -4,6 +4,7 @@ import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { webAccessStages, webScalingStages } from "../../../src/roles/web-scaling.ts";
+import { listDiskLosses } from "../../steps/machines/disk-losses.ts";
 import { handOverMail } from "../../steps/web/hand-over-mail.ts";
 import { checkLeave, describeLeaveImpact, planLeave } from "../../steps/maintenance/check-leave.ts";
 import type { Measure } from "../../steps/measure-outage.ts";
@@ -61,6 +62,7 @@ export async function planRecreation(context: PlanContext, cluster: Cluster, web
     explanation: ["Linode moves no machine within a region on request.", firstUpdatesNote],
     risk,
     impact,
+    losses: await listDiskLosses(context, cluster, [web]),
     creates,
     deletes: [{ node, label, id: linodeId, monthlyUsd }],
     changes: nameNewAddresses(rollout.changes, planned),

@@ -8,6 +8,7 @@ import type { Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { formatDuration, formatSize, nameSome } from "../../../src/core/util/format.ts";
+import { declareEmptiedTables } from "../../steps/machines/disk-losses.ts";
 import type { ReturningNode } from "../../steps/pair/returning-node.ts";
 
 /** The speed that plans assume for a copy with its preparation. `docs/performance.md` has the measured one. */
@@ -43,6 +44,7 @@ export async function describeReclone(context: PlanContext, { cluster, node, fro
   return {
     summary: `Gives ${node.name} a new copy of ${from.name}, because ${reason}. What only ${node.name} has is saved first, in ${replacedRowsFolder} there.`,
     impact: `No outage expected. For about ${duration}, ${from.name} has the only copy and no takeover is possible (${formatSize(copied)} at ${formatSize(bytesPerSecond)} a second).`,
+    losses: declareEmptiedTables(inMemory),
     warnings: warnings.filter((warning) => warning !== false),
   };
 }

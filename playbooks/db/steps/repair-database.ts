@@ -21,6 +21,7 @@ import { checkDiskSpace, reseed } from "../../steps/database/reseed.ts";
 import { withStepSuffix } from "../../steps/steps-of-node.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { joinSentences } from "../../steps/join-text.ts";
+import { possibleMemoryLoss } from "../../steps/machines/disk-losses.ts";
 import { describeReclone, isRecloneApproved } from "./plan-reclone.ts";
 import { saveOwnData } from "./save-own-rows.ts";
 import type { RejoinOutcome, ReturningNode } from "../../steps/pair/returning-node.ts";
@@ -114,6 +115,7 @@ async function confirmReclone(run: Run, pair: ReturningNode, reason: string): Re
     name: `reclone ${node.name}`,
     title: `Approve a new copy for ${node.name}`,
     risk: "outage",
+    losses: [possibleMemoryLoss],
     evidence: { facts: [["why", reason]] },
     question: `Give ${node.name} a new copy of ${from.name}? What only ${node.name} has is saved first. ${text}`,
     otherwise: `${node.name} keeps its data`,

@@ -76,6 +76,7 @@ export async function planMailMove(
   const until = formatMoment({ at: selection.until * 1000, zone: "UTC" });
   return {
     summary: joinSentences(describe(`${mails} of ${site}`), ...leftOut),
+    losses: to === "deleted" ? [{ kind: "mail", site, name: mails }] : [],
     input: { cluster: move.cluster, site, state, until },
     changes: queues.map(({ node, count }) => ({
       node,

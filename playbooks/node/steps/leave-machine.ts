@@ -4,6 +4,8 @@ import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import { nodeStep, type HelpfulResult, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { findProviderMachine } from "../../steps/load-cluster.ts";
+import { forgetExports } from "../../steps/machines/retired-exports.ts";
+import { listDiskLosses } from "../../steps/machines/disk-losses.ts";
 import { planLeave } from "../../steps/maintenance/check-leave.ts";
 import { z } from "zod";
 
@@ -33,8 +35,9 @@ export async function planLeavingMachine(
   await planLeave(context, cluster, node);
   const change = { field: "cluster", have: name, want: "none" };
   return {
-    summary: `Linode is repairing the host of ${node.name}, and can neither rebuild nor delete the machine. Takes it out of ${name}, so that /cluster build creates another one, with another address. The history of Nagios and any copies of the databases stay behind. No keys are rotated; that takes /cluster rekey afterwards.`,
+    summary: `Linode is repairing the host of ${node.name}, and can neither rebuild nor delete the machine. Takes it out of ${name}, so that /cluster build creates another one, with another address. No keys are rotated; that takes /cluster rekey afterwards.`,
     impact: "No node that runs is changed.",
+    losses: await listDiskLosses(context, cluster, [node]),
     changes: [{ node: node.name, operation, key: node.label, changes: [change] }],
   };
 }
@@ -45,6 +48,7 @@ export const isLeavingMachine = ({ coverage }: Run): boolean =>
 export async function leaveMachine(run: Run, { blueprint: { name } }: Cluster, node: Node): Promise<HelpfulResult> {
   const step = { ...nodeStep(node, "untag", "Take the machine out of the cluster"), value: z.string() };
   const label = await run.step(step, async (context) => {
+    await forgetExports(run.services, name, node);
     const value = await run.services.cloud.untagNode(node.linodeId, clusterTag(name), context);
     return { sentence: `It is now called ${value}.`, value, changed: 1 };
   });

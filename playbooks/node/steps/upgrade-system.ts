@@ -27,6 +27,7 @@ import { joinSentences } from "../../steps/join-text.ts";
 import { planPreparation, prepareServers } from "../../steps/machines/prepare-servers.ts";
 import { addOutage } from "../../steps/rollout/assess-rollout.ts";
 import { describePendingEdits } from "../../steps/rollout/pending-edits.ts";
+import { listDiskLosses } from "../../steps/machines/disk-losses.ts";
 import { replaceMachine } from "../../steps/machines/replace-machine.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";
 import { describeMoves } from "../../steps/maintenance/switch-over.ts";
@@ -93,6 +94,7 @@ export async function planSystem(context: PlanContext, name: string, os: Operati
     warnings: due.filter(isDrained).map((node) => `This also erases the drained ${node.name}.`),
     explanation: [firstUpdatesNote],
     impact: addOutage(preparation, "One node at a time is erased and reinstalled; each pair fails over.").impact,
+    losses: await listDiskLosses(context, cluster, due),
     changes: [...changes, ...preparation.changes],
   };
 }

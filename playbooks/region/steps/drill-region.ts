@@ -5,7 +5,7 @@ import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import type { HelpfulResult, PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { formatDuration, joinWithAnd } from "../../../src/core/util/format.ts";
-import { describeNewestBackups, planRestoredMachines } from "../../backups/steps/plan-restore.ts";
+import { describeNewestBackups, readNewestBackups, planRestoredMachines } from "../../backups/steps/plan-restore.ts";
 import { restoreData } from "../../backups/steps/restore-data.ts";
 import { readRestoreReport } from "../../backups/steps/restore-report.ts";
 import { visitSites } from "../../backups/steps/restore-sites.ts";
@@ -43,7 +43,9 @@ const listLeftovers = async ({ services }: PlanContext, name: string) =>
 export async function planRegionDrill(context: PlanContext, name: string): Promise<PlanDetails> {
   const { services } = context;
   const blueprint = await chooseBlueprint(context, name);
-  const newest = await describeNewestBackups(services, await requireBackups(services, name), context);
+  const newest = describeNewestBackups(
+    await readNewestBackups(services, await requireBackups(services, name), context),
+  );
   const { creates, warnings, explanation, usualSeconds } = await planRestoredMachines(context, blueprint);
   const left = await Promise.all(
     (await listLeftovers(context, name)).map((one) => listGenerationMachines(context, one)),

@@ -1,15 +1,19 @@
-/** Brings the backups of a cluster up to its very last write before it leaves its region, as far as its nodes answer. */
+/** Brings the backups of a cluster up to its very last write before it leaves its region or is deleted, as far as its nodes answer. */
 import type { Generation } from "../../../src/core/cluster/generation.ts";
 import { z } from "zod";
 import { firewallStage } from "../../../src/cluster/machine/desired/base.ts";
 import { convergeNode, observeValue, queryRole } from "../../../src/cluster/observation/query-node.ts";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
-import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import { notObserved, valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { listServedSites } from "../../../src/core/settings/served-site.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { minuteMs } from "../../../src/core/util/time-units.ts";
+import { resumedMailStages } from "../../../src/features/hosting/mail/desired/mail.ts";
+import { handedOverMail } from "../../../src/features/hosting/mail/ops/mail.ts";
 import { activeFlags, findPauses } from "../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { closingStages } from "../../../src/roles/retirement.ts";
 import { formatUnixSeconds } from "../../backups/steps/format-time.ts";
@@ -18,6 +22,7 @@ import { pauseItem, untilResumed } from "../../backups/steps/pause-failed-sites.
 import { findBackupRange } from "../../steps/backups/backup-range.ts";
 import { makeLastBackup } from "../../steps/backups/last-backup.ts";
 import { joinSentences } from "../../steps/join-text.ts";
+import { listMailSenders, mayLoseMail } from "../../steps/web/hand-over-mail.ts";
 import { listReachable } from "./retire.ts";
 
 /** Says why a cluster cannot move without loss; `null` if it can. */
@@ -55,22 +60,52 @@ async function tryOnNodes(
 }
 
 /**
- * Pauses the sites, closes databases and storage to the web servers, and makes a last backup. If the run ends before `leave` has
- * made other machines the cluster, the sites are served again.
- * @param isLossless whether people were promised that nothing is lost
+ * Makes a last backup, and has `leave` make other machines the cluster. If the run ends before that, the sites are served again.
+ * @param isLossless whether people were promised that no write is lost
  * @throws OpsError `backup_failed` if that promise cannot be kept
  */
-export async function handOver(
+export function handOver(
   run: Run,
   cluster: Cluster,
   isLossless: boolean,
   leave: (done: HandOver) => Promise<void>,
 ): Promise<void> {
   const { name } = cluster.blueprint;
-  const { reachable, pauses, until } = await lookAtOldNodes(run, cluster, isLossless ? undefined : returnedAnswerMs);
+  return withLastBackup(run, cluster, isLossless, async ({ pauses, missing }) => {
+    if (isLossless && missing !== "") {
+      throw new OpsError({
+        code: "backup_failed",
+        message: `${name} cannot move without loss. ${missing}`,
+        hint: `See /backup status ${name}, then run the same command again.`,
+      });
+    }
+    await leave({ pauses, ...(missing === "" && { closedAt: await readLastBackup(run, cluster) }) });
+  });
+}
+
+interface LastBackup {
+  /** Those that people had set. */
+  readonly pauses: Record<string, number>;
+  /** Sentences about what the backups may lack; empty if they are complete. */
+  readonly missing: string;
+}
+
+/**
+ * Pauses the sites, moves their undelivered mail to the storage, closes databases and storage to the web servers, and makes a last
+ * backup. If that or `proceed` fails, the sites are served again.
+ * @param isPatient whether to wait for nodes that are slow to answer
+ */
+export async function withLastBackup(
+  run: Run,
+  cluster: Cluster,
+  isPatient: boolean,
+  proceed: (backup: LastBackup) => Promise<void>,
+): Promise<void> {
+  const { name } = cluster.blueprint;
+  const { reachable, pauses, until } = await lookAtOldNodes(run, cluster, isPatient ? undefined : returnedAnswerMs);
   const findReachable = (nodes: readonly Node[]) => nodes.filter((node) => reachable.includes(node.name));
   const holders = findReachable(backupNodes(cluster));
-  if (holders.length === 0 && !isLossless) return leave({ pauses });
+  if (holders.length === 0 && !isPatient) return proceed({ pauses, missing: "No node answers." });
 
   const sites = listServedSites(cluster.blueprint).filter(({ key }) => pauses[key] === undefined);
   const setPauses = (context: PlanContext, end: number) =>
@@ -81,22 +116,16 @@ export async function handOver(
     const closing = { name: "close", title: "Pause the sites, and stop all writes", value: z.string() };
     const unclosed = await run.step(closing, async (context) => {
       const unpaused = await setPauses(context, until);
+      const hasStorage = holders.some(({ role }) => role === "nfs");
+      const unsaved = hasStorage && (await saveMail(context, run, cluster));
       const silent = backupNodes(cluster).filter((node) => !holders.includes(node));
       const failures = await tryOnNodes(context, cluster, holders, (node) => closingStages(cluster, node));
       // Backups are dated by the second, so one of this very second could pass for the last one.
       await run.services.clock.sleep(1000, context.signal);
-      const value = joinSentences(...silent.map((node) => `${node.name} does not answer.`), failures);
+      const value = joinSentences(...silent.map((node) => `${node.name} does not answer.`), failures, unsaved);
       return { sentence: joinSentences(value, unpaused) || "No write is acknowledged any more.", value, changed: 1 };
     });
-    const missing = joinSentences(unclosed, await makeLastBackup(run, name));
-    if (isLossless && missing !== "") {
-      throw new OpsError({
-        code: "backup_failed",
-        message: `${name} cannot move without loss. ${missing}`,
-        hint: `See /backup status ${name}, then run the same command again.`,
-      });
-    }
-    await leave({ pauses, ...(missing === "" && { closedAt: await readLastBackup(run, cluster) }) });
+    await proceed({ pauses, missing: joinSentences(unclosed, await makeLastBackup(run, name)) });
   } catch (error) {
     if (!(error instanceof OpsError)) throw error;
     const reopening = { name: "reopen", title: "Serve the sites again", isCleanup: true, value: z.string() };
@@ -104,15 +133,38 @@ export async function handOver(
       if ((await run.services.clusters.blueprint(name))?.generation !== cluster.blueprint.generation)
         return { sentence: "The new machines have taken over.", value: "The old machines are retired." };
       const closed = await tryOnNodes(context, cluster, holders, (node) => [firewallStage(cluster, node)]);
+      const senders = await listReachable(context, cluster, listMailSenders(cluster, cluster.nodes));
+      const stopped = await tryOnNodes(context, cluster, senders, resumedMailStages);
       const failures = joinSentences(closed, await setPauses(context, 0));
-      const value =
+      const serving =
         failures === ""
           ? `${name} serves in ${cluster.blueprint.regions.cluster} as before.`
           : `${name} may not serve: run /repair firewall ${name} and /site resume. ${failures}`;
+      const value = joinSentences(serving, stopped && `Mail may not be sent until /cluster build ${name}. ${stopped}`);
       return { sentence: value, value, changed: 1 };
     });
     throw new OpsError({ ...toFailure(error), state });
   }
+}
+
+/** Sites are paused meanwhile, and a storage that hangs must not keep them so. */
+const mailMs = 5 * minuteMs;
+
+/**
+ * Moves the mail queues to the storage, and so into the last backup. The web servers that restore it take the mail from there.
+ * Returns sentences about the queues that are left behind although the plan has not said so.
+ */
+async function saveMail(context: PlanContext, run: Run, cluster: Cluster): Promise<string> {
+  const senders = listMailSenders(cluster, cluster.nodes);
+  const reachable = await listReachable(context, cluster, senders);
+  const item = desiredItem(handedOverMail, { isLeft: true });
+  const attempts = senders.map(async (node) => {
+    const done = reachable.includes(node)
+      ? await observeValue(context, () => convergeNode(context, cluster, node, item, mailMs))
+      : notObserved("It does not answer.");
+    return !done.known && !mayLoseMail(run, node) && `The undelivered mail of ${node.name} is not saved. ${done.why}`;
+  });
+  return joinSentences(...(await Promise.all(attempts)));
 }
 
 /** Returns the second up to which the databases are backed up, by their own clock. */

@@ -10,6 +10,9 @@ import { formatDuration } from "../../../src/core/util/format.ts";
 import {
   awaitsRestore,
   describeNewestBackups,
+  listLaterWrites,
+  readNewestBackups,
+  unbackedLosses,
   planRestoredMachines,
   planRestore,
 } from "../../backups/steps/plan-restore.ts";
@@ -18,6 +21,8 @@ import { describeDomainSwitch, planDomainSwitch } from "../../steps/balancer/dom
 import { joinSentences, listSentences } from "../../steps/join-text.ts";
 import { loadAppliedBlueprint, loadAppliedCluster } from "../../steps/load-cluster.ts";
 import { chooseRegions, describeSharedRegion } from "../../steps/machines/choose-regions.ts";
+import { nagiosLoss } from "../../steps/machines/disk-losses.ts";
+import { listMailLosses } from "../../steps/web/hand-over-mail.ts";
 import { findLastRegionDrill } from "./drill-record.ts";
 import { chooseGenerationNumber, listGenerationMachines, priceMachines, sealBlueprint } from "./generations.ts";
 import { findLossReason } from "./hand-over.ts";
@@ -68,7 +73,7 @@ export async function findSuccessor(context: PlanContext, cluster: Cluster, regi
 
 const lossless = "without loss";
 
-/** Whether an approved plan has promised that nothing is lost. */
+/** Whether an approved plan has promised that no write is lost. */
 export const isLosslessPlan = (plan: Pick<Plan, "changes"> | null | undefined): boolean =>
   plan?.changes.some(({ operation, changes }) => operation === "region" && changes[0]?.field === lossless) === true;
 
@@ -86,7 +91,7 @@ export async function planFailover(context: PlanContext, name: ClusterName, regi
   const addresses = [cluster.floating.lb.address, ...(await listRetiredAddresses(services, name))];
   const [machines, newest, lossReason, domains, drill, deletes] = await Promise.all([
     planRestoredMachines(context, blueprint),
-    describeNewestBackups(services, access, context),
+    readNewestBackups(services, access, context),
     findLossReason(context, cluster),
     planDomainSwitch(context, blueprint, addresses),
     findLastRegionDrill(services, name),
@@ -111,8 +116,18 @@ export async function planFailover(context: PlanContext, name: ClusterName, regi
     ),
     impact:
       lossReason === null
-        ? `Nothing is lost. Once the new machines are ready, all sites are paused for ${pause}, plus the TTL of their DNS records.`
-        : `${newest} The sites lose what was written since these began. That can be exported if the old machines return.`,
+        ? `All rows and files move. Once the new machines are ready, all sites are paused for ${pause}, plus the TTL of their DNS records.`
+        : `${describeNewestBackups(newest)} Later writes can be exported if the old machines return.`,
+    losses: [
+      ...(lossReason === null
+        ? await listMailLosses(context, cluster, cluster.nodes)
+        : [
+            ...listLaterWrites(newest),
+            ...(cluster.blueprint.mail === undefined ? [] : [{ kind: "mail", isPossible: true } as const]),
+          ]),
+      ...unbackedLosses,
+      nagiosLoss,
+    ],
     warnings: listSentences(
       ...machines.warnings,
       ...describeSharedRegion(blueprint, access.region),

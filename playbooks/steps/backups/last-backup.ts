@@ -38,14 +38,14 @@ export async function describeLastBackup(context: PlanContext, name: string): Pr
       range.until === null
         ? "there is none"
         : `the newest is from ${formatAgo(Math.max(0, context.services.clock.now() - range.until))}`;
-    return `The ${source} get a last backup; if that fails, ${left}.`;
+    return `The ${source} get a last backup; ${left}.`;
   };
   return joinSentences(...(await Promise.all(sources.map(describe))));
 }
 
 /**
  * Backs up databases and files before a cluster is deleted. Returns sentences about what the backups lack; empty if
- * they are complete. A failed backup does not stop the run, because broken clusters must be deletable too.
+ * they are complete. The caller decides what a failed backup means.
  */
 export async function makeLastBackup(run: Run, name: string): Promise<string> {
   const losses = await run.parallel(sources, (source) =>

@@ -1,3 +1,4 @@
+import { possibleMemoryLoss } from "../machines/disk-losses.ts";
 import { type Node, type Cluster, peerOf } from "../../../src/core/cluster/cluster.ts";
 import { z } from "zod";
 import { backUpBinaryLogs } from "../backups/last-backup.ts";
@@ -287,6 +288,7 @@ export async function confirmReseed(
     name: `replace ${node.name}`,
     title: `Approve replacing data of ${node.name}`,
     risk: "dataloss",
+    losses: [{ kind: "rows", onlyOn: node.name }, possibleMemoryLoss],
     evidence: { facts, ...table },
     question: `Replace all data of ${node.name} with a copy of ${from.name}?${lost}`,
     otherwise: `${node.name} keeps its data and ${wasFiltered ? "cannot take over" : "does not replicate"}`,

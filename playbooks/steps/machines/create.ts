@@ -29,6 +29,7 @@ import {
 import { updateInventory } from "./update-inventory.ts";
 import { readWebGroups } from "./web-groups.ts";
 import { isInService, removeFirewalls } from "./remove-firewalls.ts";
+import { forgetExports } from "./retired-exports.ts";
 import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 export { updateInventory };
@@ -109,6 +110,7 @@ async function createNode(context: PlanContext, blueprint: Blueprint, wanted: No
     await saveUnfinishedNode(context, blueprint, plan).catch(() => undefined);
     throw error;
   });
+  if (node.created && plan.role === "admin") await forgetExports(services, blueprint.name, node);
   const isDone = node.created || (await isInService(context, blueprint, plan, node));
   const opened = isDone ? "" : await removeFirewalls(services, node.id, context);
   await saveNode(context, blueprint, plan, node);

@@ -8,6 +8,7 @@ import { queryFact } from "../../../src/cluster/observation/query-node.ts";
 import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { mountContent, setUpNodes } from "../setup/configure.ts";
 import { machineSpec, updateNode } from "./create.ts";
+import { forgetExports } from "./retired-exports.ts";
 import { removeFirewalls } from "./remove-firewalls.ts";
 import { waitForMembership } from "../pair/wait-for-pair.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
@@ -35,6 +36,7 @@ export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Pr
     const spec = await rebuildSpec(context, cluster, node);
     // Before it is done, so that whoever repeats it after a failure installs the same.
     await updateNode(services, cluster, node, { os: node.os });
+    await forgetExports(services, cluster.blueprint.name, node);
     const changed = await services.cloud.rebuildNode(node.linodeId, spec, oldDisks, context);
     await updateNode(services, cluster, node, { sshPort: 22 });
     const opened = await removeFirewalls(services, node.linodeId, context);

@@ -115,6 +115,7 @@ async function confirmDiscardTwice(
       name: `discard ${node.name} ${at + 1}`,
       title: at === 0 ? "Choose the disk to keep" : `Confirm discarding ${node.name}`,
       risk: "dataloss",
+      losses: [{ kind: "files", onlyOn: node.name }],
       evidence: {
         facts: [
           ["loses its changes", node.name],

@@ -1,4 +1,3 @@
-import type { Node } from "../../core/cluster/cluster.ts";
 import type { Failure } from "../../core/util/errors.ts";
 import type { Risk } from "../../core/run/plan.ts";
 
@@ -18,7 +17,3 @@ export const refuseLoss = (code: string, finding: string, hint: string): DataLos
   finding,
   refusal: { code, hint },
 });
-
-/** Assesses what is lost by rebuilding a node that holds no site data. */
-export const assessNodeLoss = ({ role }: Node): DataLoss =>
-  noLoss(role === "admin" ? "The history and acknowledgements of Nagios will be lost." : "No site data is lost.");

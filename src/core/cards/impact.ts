@@ -70,7 +70,8 @@ function describeGroup(loss: Loss, names: readonly string[]): string {
   switch (loss.kind) {
     case "rows":
     case "files": {
-      const data = `${things} of ${loss.site ?? "all sites"}`;
+      const isQualified = loss.site === undefined && loss.kind === "rows" && loss.table !== undefined;
+      const data = isQualified ? things : `${things} of ${loss.site ?? "all sites"}`;
       const since = loss.since === undefined ? "" : ` since ${formatDateTime(loss.since)}`;
       if (loss.onlyOn !== undefined) return `writes to ${data}${since} that exist only on ${loss.onlyOn}`;
       return since === "" ? `the current content of ${data}` : `writes to ${data}${since}`;

@@ -15,7 +15,10 @@ const onlyOn = z.string().exactOptional();
 
 /** Something that a run takes away from the live sites or the cluster. What a plan does not declare in this way is kept. */
 export const Loss = z.discriminatedUnion("kind", [
-  /** Rows of the site's database, or of one table in it. Its further databases count only with `hasFurtherDatabases`. */
+  /**
+   * Rows of the site's database, or of one table in it. Its further databases count only with `hasFurtherDatabases`. Without a site, all
+   * databases count, and a table is named with its database.
+   */
   z.object({
     kind: z.literal("rows"),
     ...common,
@@ -31,7 +34,7 @@ export const Loss = z.discriminatedUnion("kind", [
   /** `name` is that of the thing itself: `SITE_SECRET`, `php wp-cron.php`, `memory_limit`. */
   z.object({ kind: z.enum(["key", "job", "setting"]), ...common, name: z.string() }),
   /** `name` is a phrase that can stand in a sentence: `the export of the retired machines`. */
-  z.object({ kind: z.enum(["copy", "log", "address", "transaction"]), ...common, name: z.string() }),
+  z.object({ kind: z.enum(["copy", "log", "address", "session", "transaction"]), ...common, name: z.string() }),
 ]);
 export type Loss = Readonly<z.infer<typeof Loss>>;
 

@@ -10,7 +10,7 @@ import type { Services } from "./services.ts";
 /** Identifies the wanted state of an item. Secrets are masked in it, so it tells nothing about them. */
 export const digestItem = ({ want }: DesiredItem): string => sha256(JSON.stringify(want)).slice(0, 16);
 
-type CoveringPlan = Pick<Plan, "creates" | "changes">;
+type CoveringPlan = Pick<Plan, "creates" | "changes" | "losses">;
 
 /** What a run may change of the configuration of nodes: what its plan names, and nothing without one. */
 export class PlanCoverage {

@@ -22,7 +22,12 @@ test("disks are backed up before they are deleted, and a destroy says what a res
     /The databases get a last backup.*No node can make a last backup of the files/,
   );
   expect(harness.script().changes).toContain("db2 logs");
-  const order = ["Delete web1", "Back up the databases", "Delete db2"];
+  const order = [
+    "Pause the sites, and stop all writes",
+    "Back up the databases",
+    "Decide without a last backup",
+    "Delete db2",
+  ];
   expect(titles(end).filter((title) => order.includes(title))).toEqual(order);
   expect(end.result.ok).toBe(true);
   expect(end.result.verdict.match(/(?<=lack what was written to the )\w+/g)).toEqual(["files"]);

@@ -255,6 +255,8 @@ export async function openClusterHarness(
     /** That of the plan which was approved. */
     readRisk: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).approval?.risk,
     readPlan: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).approval?.plan,
+    /** Those of its plan, and of the questions that got a yes. */
+    readLosses: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).losses,
     readFailure: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).failure,
     /** Waits until a run asks for approval, and leaves it waiting. */
     waitForQuestion: (runId: string) =>

@@ -59,7 +59,7 @@ test("a healthy cluster moves without loss and back, and keeps a pause that peop
   await harness.type("/site pause demo blog 2h inventory");
   harness.resetScript();
   const { result, asked } = await harness.type("/failover region demo us-sea");
-  expect(JSON.stringify(asked[0])).toContain("Nothing is lost");
+  expect(JSON.stringify(asked[0])).toContain("All rows and files move");
   expect(result).toMatchObject({
     ok: true,
     table: {

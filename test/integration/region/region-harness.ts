@@ -16,8 +16,8 @@ const sites = [
 const inRegion = ["lb1", "lb2", "web1", "web2", "db1", "db2", "nfs1", "nfs2"];
 
 /** A cluster in us-ord with two sites and backups in us-east. The record of one site is at Linode, with a TTL of an hour. */
-export async function openRegionHarness() {
-  const harness = await openClusterHarness(null, (blueprint) => Blueprint.parse({ ...blueprint, sites }));
+export async function openRegionHarness(more: Partial<Blueprint> = {}) {
+  const harness = await openClusterHarness(null, (blueprint) => Blueprint.parse({ ...blueprint, sites, ...more }));
   onTestFinished(() => harness.remove());
   await harness.type("/cluster build demo");
   await harness.type("/backup enable demo");

@@ -42,8 +42,11 @@ export const laterFiles = (since: number): Fact<Amount | null> => ({
 /** Prints those files as a tar archive with gzip. */
 export const sendLaterFiles = (since: number): Script => sh`${filesProgram} print ${exportPath} ${since}`;
 
+/** The folder on admin1 with all exports. */
+export const exportsFolder = "/var/lib/nonet/retired";
+
 /** The folder on admin1 for the export of a generation. */
-export const locateExport = (generation: number): string => `/var/lib/nonet/retired/generation-${generation}`;
+export const locateExport = (generation: number): string => `${exportsFolder}/generation-${generation}`;
 
 /** Saves a gzip stream for root alone. One that is cut off does not replace the file of an earlier export. */
 export function receiveExport(path: string): Script {

@@ -4,7 +4,6 @@ import type { Node } from "../../../../src/core/cluster/cluster.ts";
 import type { DatabaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
 import type { DrbdState } from "../../../../src/cluster/storage/ops/facts/drbd.ts";
 import type { Updates } from "../../../../src/cluster/machine/ops/facts/updates.ts";
-import { assessNodeLoss } from "../../../../src/cluster/observation/data-loss.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import { assessDatabaseLoss } from "../../../../src/cluster/database/checks/data-loss.ts";
 import { assessDiskLoss } from "../../../../src/cluster/storage/checks/data-loss.ts";
@@ -59,9 +58,4 @@ describe("what would be lost of a disk", () => {
       expect(judge(disk)).toMatchObject({ risk: "dataloss" });
     }
   });
-});
-
-it("says what else goes with a node", () => {
-  expect(assessNodeLoss(named("admin1")).finding).toContain("The history and acknowledgements of Nagios will be lost");
-  expect(assessNodeLoss(named("web1"))).toMatchObject({ risk: "outage" });
 });

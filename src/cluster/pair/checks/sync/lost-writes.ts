@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { Node } from "../../../../core/cluster/cluster.ts";
+import type { Loss } from "../../../../core/run/loss.ts";
 import type { GuardReport, SyncRecord } from "../../ops/facts/sync-state.ts";
 import { formatSince, isAhead } from "./record.ts";
 
@@ -20,6 +21,14 @@ export function predictLostWrites(report: GuardReport, dead: string, survivor: s
   if (isAhead(record, dead)) return record.ahead[dead] ?? "unknown";
   if (record.lost?.node === dead) return record.lost.since ?? "unknown";
   return error === null && (complete || isAhead(record, survivor)) ? "none" : "unknown";
+}
+
+/** The loss of giving up the data of a database or storage node, for a plan or a question. */
+export function declareLostWrites(lost: LostWrites, { name, role }: Node): Loss {
+  const kind = role === "db" ? "rows" : "files";
+  return typeof lost === "number"
+    ? { kind, since: lost * 1000, onlyOn: name }
+    : { kind, onlyOn: name, isPossible: true };
 }
 
 export function describeLostWrites(lost: LostWrites, dead: Node, survivor: Node): string {

@@ -60,6 +60,9 @@ function describeRemote(mail: MailSettings, password: Secret<string>): Secret<st
   return new Secret(`${host} ${deliveryModule} port=${port} ${encryption} ${account}\n`);
 }
 
+const relayItem = (isOn: boolean): DesiredItem =>
+  unitItem(relayUnit, { restartCost: null, running: isOn, enabled: isOn, watch: [`${unitPath(relayUnit)}.d`] });
+
 /** nullmailer, which rereads its settings before each attempt. Without a relay, it is stopped and has no password. */
 function relayStages(node: Node, mail: MailSettings | undefined, { mailPassword }: ClusterSecrets): Stage[] {
   const remote = mail && mailPassword ? describeRemote(mail, mailPassword) : null;
@@ -71,17 +74,10 @@ function relayStages(node: Node, mail: MailSettings | undefined, { mailPassword 
     ...dropInItems(relayUnit, relayService),
   ];
 
-  const isOn = remote !== null;
-  const unit = unitItem(relayUnit, {
-    restartCost: null,
-    running: isOn,
-    enabled: isOn,
-    watch: [`${unitPath(relayUnit)}.d`],
-  });
   return [
     { name: "mail delivery", items: [directoryItem(mailPrograms), ...programItems("deliver.py")] },
     { name: "mail relay settings", items },
-    { name: "mail relay", items: [loadedUnitItem(relayUnit), unit] },
+    { name: "mail relay", items: [loadedUnitItem(relayUnit), relayItem(remote !== null)] },
   ];
 }
 
@@ -105,6 +101,19 @@ SocketMode=0666
 WantedBy=sockets.target
 `;
 
+const service = "nonet-mail.service";
+const socket = "nonet-mail.socket";
+
+const listQueueUnits = (): DesiredItem[] => [
+  unitItem(socket),
+  unitItem(service, { restartCost: null, watch: [`${mailPrograms}/queue_mail.py`, settingsFile, unitPath(service)] }),
+];
+
+/** Starts the services that the hand-over of a queue has stopped. The web server then takes mail from the storage like any other. */
+export const resumedMailStages = (): Stage[] => [
+  { name: "mail services", items: [...listQueueUnits(), relayItem(true)] },
+];
+
 /**
  * Mail queue of a web server, which takes mail from its sites and passes it to the relay. Its limits:
  * - New mail waits during a storage failover, because the hourly counter is on the shared storage.
@@ -113,8 +122,6 @@ WantedBy=sockets.target
  * - Each recipient gets a separate delivery, but a relay that refuses an address in `To` or `Cc` refuses them all.
  */
 export function siteMailStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
-  const service = "nonet-mail.service";
-  const socket = "nonet-mail.socket";
   const items = [
     ...programItems("sendmail.py", "queue_mail.py", "manage_mail.py"),
     fileItem(settingsFile, describeSenders(cluster), { mode: "0600" }),
@@ -128,16 +135,7 @@ export function siteMailStages(cluster: Cluster, node: Node, secrets: ClusterSec
     packagesStage,
     ...relayStages(node, cluster.blueprint.mail, secrets),
     { name: "mail queue settings", items },
-    {
-      name: "mail queue",
-      items: [
-        unitItem(socket),
-        unitItem(service, {
-          restartCost: null,
-          watch: [`${mailPrograms}/queue_mail.py`, settingsFile, unitPath(service)],
-        }),
-      ],
-    },
+    { name: "mail queue", items: listQueueUnits() },
   ];
 }
 
