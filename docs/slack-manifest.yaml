@@ -33,7 +33,7 @@ features:
       should_escape: false
     - command: /cluster
       description: "Nonet: cluster build, cluster capacity, cluster delete-copies, cluster delete-retired, cluster destroy, cluster drill, cluster export, cluster export-retired, cluster grow, cluster list, cluster plan, cluster rekey, cluster report, cluster restore, cluster safeguards, cluster scale, cluster spread, cluster status, cluster upgrade"
-      usage_hint: build [cluster] | capacity [cluster] [period…] | delete-copies CLUSTER | delete-retired CLUSTER | destroy CLUSTER | drill [cluster] [mode] | export [cluster] | export-retired [cluster] | grow [cluster] [count] | list | plan [cluster] | rekey [cluster] [reason] | report [cluster] [period…] [timezone] | restore CLUSTER [region] [time…] | safeguards [cluster] | scale [cluster] ROLE COUNT [for DURATION] | spread [cluster] | status [cluster] | upgrade [cluster] [os]
+      usage_hint: build [cluster] [sites] | capacity [cluster] [period…] | delete-copies CLUSTER | delete-retired CLUSTER | destroy CLUSTER | drill [cluster] [mode] | export [cluster] | export-retired [cluster] | grow [cluster] [count] | list | plan [cluster] | rekey [cluster] [reason] | report [cluster] [period…] [timezone] | restore CLUSTER [region] [time…] | safeguards [cluster] | scale [cluster] ROLE COUNT [for DURATION] | spread [cluster] | status [cluster] | upgrade [cluster] [os]
       should_escape: false
     - command: /console
       description: "Nonet: console leave, console link"

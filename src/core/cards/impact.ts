@@ -59,7 +59,13 @@ function nameLoss(loss: Loss): string {
       return loss.name ?? "the undelivered mail";
     case "job":
       return `“${loss.name}”`;
-    default:
+    case "key":
+    case "setting":
+    case "copy":
+    case "log":
+    case "address":
+    case "session":
+    case "transaction":
       return loss.name;
   }
 }
@@ -82,7 +88,11 @@ function describeGroup(loss: Loss, names: readonly string[]): string {
     case "job":
     case "setting":
       return `the ${loss.kind}${names.length === 1 ? "" : "s"} ${things}${ofSite}`;
-    default:
+    case "copy":
+    case "log":
+    case "address":
+    case "session":
+    case "transaction":
       return `${things}${ofSite}`;
   }
 }

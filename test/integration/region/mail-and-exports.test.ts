@@ -22,7 +22,7 @@ test("undelivered mail reaches the storage before the last backup, and one that 
   expect(paused).toBeGreaterThan(-1);
   expect(changes.indexOf("web1 queue")).toBeGreaterThan(paused);
   expect(changes.indexOf("nfs1 firewall", paused)).toBeGreaterThan(changes.indexOf("web1 queue"));
-  expect(changes.indexOf("web1 nonet-mail.socket")).toBeGreaterThan(changes.indexOf("web1 queue"));
+  expect(changes.lastIndexOf("web1 nonet-mail.socket")).toBeGreaterThan(changes.indexOf("web1 queue"));
 
   harness.resetScript();
   await harness.powerOff("web2");

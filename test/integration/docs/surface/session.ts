@@ -143,6 +143,8 @@ async function finishRun(bot: Bot, runId: string): Promise<Result> {
   const { card, result } = await waitForPeople(bot, runId);
   if (result !== null) return result;
   const run = await bot.api.getRun(runId, consoleCaller("alice"));
+  if (run.approval?.risk === "dataloss" && !(run.approval.plan ?? run.approval.question)?.losses?.length)
+    throw new Error(`${card.title} has the risk dataloss, and declares no loss`);
   const approver = run.approval?.votes.length === 0 ? "bob" : "alice";
   await bot.api.answer(runId, consoleCaller(approver), card.question?.approveWith ?? "yes");
   return finishRun(bot, runId);
