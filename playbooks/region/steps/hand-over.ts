@@ -133,8 +133,9 @@ export async function withLastBackup(
       if ((await run.services.clusters.blueprint(name))?.generation !== cluster.blueprint.generation)
         return { sentence: "The new machines have taken over.", value: "The old machines are retired." };
       const closed = await tryOnNodes(context, cluster, holders, (node) => [firewallStage(cluster, node)]);
+      const secrets = await run.services.vault.secrets(name);
       const senders = await listReachable(context, cluster, listMailSenders(cluster, cluster.nodes));
-      const stopped = await tryOnNodes(context, cluster, senders, resumedMailStages);
+      const stopped = await tryOnNodes(context, cluster, senders, () => resumedMailStages(secrets));
       const failures = joinSentences(closed, await setPauses(context, 0));
       const serving =
         failures === ""

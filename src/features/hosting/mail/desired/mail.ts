@@ -110,8 +110,8 @@ const listQueueUnits = (): DesiredItem[] => [
 ];
 
 /** Starts the services that the hand-over of a queue has stopped. The web server then takes mail from the storage like any other. */
-export const resumedMailStages = (): Stage[] => [
-  { name: "mail services", items: [...listQueueUnits(), relayItem(true)] },
+export const resumedMailStages = ({ mailPassword }: ClusterSecrets): Stage[] => [
+  { name: "mail services", items: [...listQueueUnits(), relayItem(Boolean(mailPassword))] },
 ];
 
 /**
