@@ -239,20 +239,4 @@ describe.runIf(["php", "mariadbd"].every(present))("what an import changes about
     expect(said).toContain("Triggers did not fire for the rows that follow them in the dump, in: a.");
     expect(query("INSERT INTO a VALUES (2); SELECT GROUP_CONCAT(id) FROM audit")).toBe("1,2");
   });
-
-  test("creates events after all else, with their own settings, and names one whose time is over", () => {
-    const pair = databases();
-    pair.sql(1, "FLUSH BINARY LOGS");
-    const said = load(
-      `SET time_zone = '+02:00'; CREATE EVENT clean ON SCHEDULE EVERY 1 SECOND DO DELETE FROM a;
-      CREATE EVENT once ON SCHEDULE AT '2020-01-01 00:00:00' DO DELETE FROM a; SET time_zone = '+00:00';
-      CREATE TABLE a (t text); INSERT INTO a VALUES ('https://old.example'), ('${garble("ü")}');`,
-      ["https://old.example", "https://new.example"],
-    );
-    const [file] = pair.sql(1, "SHOW MASTER STATUS").split("\t");
-    const writes = pair.sql(1, `SHOW BINLOG EVENTS IN '${file}'`).match(/EVENT `?clean|ALTER TABLE|\w+_rows_v1/g);
-    expect(writes?.at(-1)).toMatch(/^EVENT/);
-    expect(query("SELECT time_zone, status FROM information_schema.events")).toBe("+02:00\tENABLED");
-    expect(said).toMatch(/Events whose time is over: once \(left out\)\..* 1 text names https:\/\/new.example now/);
-  });
 });

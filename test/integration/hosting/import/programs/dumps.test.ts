@@ -41,12 +41,6 @@ describe.runIf(["php", "mariadbd", "python3"].every(present))("the database of a
       "3",
     ],
     [
-      "events",
-      "CREATE TABLE a (id int PRIMARY KEY);\nDELIMITER ;;\n/*!50106 CREATE*/ /*!50117 DEFINER=`x`@`%`*/ /*!50106 EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM a */;;\nDELIMITER ;",
-      "SELECT status, definer FROM information_schema.events WHERE event_schema = DATABASE()",
-      "ENABLED\tsite_shop@%",
-    ],
-    [
       "a table without a key",
       "CREATE TABLE a (t text);\nINSERT INTO a VALUES ('x; -- y'),('it''s \\'; /* no');",
       "SELECT GROUP_CONCAT(nonet_row, t ORDER BY nonet_row SEPARATOR '|') FROM a",

@@ -66,7 +66,12 @@ export function openShop(pair: ReplicatingPair) {
     return join(folder, database);
   }
 
-  async function runPython(words: readonly string[], more: NodeJS.ProcessEnv = {}, input: Buffer | string = "") {
+  async function run(
+    program: string,
+    words: readonly string[],
+    more: NodeJS.ProcessEnv = {},
+    input: Buffer | string = "",
+  ) {
     const env = {
       ...process.env,
       HOME: folder,
@@ -78,15 +83,21 @@ export function openShop(pair: ReplicatingPair) {
       COPY_DB_PASSWORD: `secret-${copyAccount}`,
       ...more,
     };
-    const python = spawn("python3", ["-B", ...words], { env });
-    python.stdin.end(input);
+    const child = spawn(program, words, { env });
+    child.stdin.end(input);
     const [chunks, problem, [code]] = await Promise.all([
-      Array.fromAsync<Buffer>(python.stdout),
-      text(python.stderr),
-      once(python, "exit"),
+      Array.fromAsync<Buffer>(child.stdout),
+      text(child.stderr),
+      once(child, "exit"),
     ]);
     return { code: code as number | null, output: Buffer.concat(chunks), problem };
   }
+
+  const asVersion = (database: string) => ({
+    DB_USERNAME: copyAccount,
+    DB_PASSWORD: `secret-${copyAccount}`,
+    NONET_EVENTS_FILE: join(locateState(database), "events.sql"),
+  });
 
   /** Runs statements as the account that owns a database, which is created if it is missing. */
   function write(database: string, statements: readonly string[]): void {
@@ -141,14 +152,24 @@ export function openShop(pair: ReplicatingPair) {
     /** Loads a dump of the live database into a version, as a restore does. */
     async copyLive(database: string, table?: string): Promise<void> {
       const program = join(installedPrograms, "exact_dump");
-      const dump = await runPython([program, "dump", ...(table === undefined ? [] : [`--table=${table}`]), live]);
-      const variables = {
-        DB_USERNAME: copyAccount,
-        DB_PASSWORD: `secret-${copyAccount}`,
-        NONET_EVENTS_FILE: join(locateState(database), "events.sql"),
-      };
-      const load = await runPython([program, "load", database], variables, dump.output);
+      const dump = await run("python3", [program, "dump", ...(table === undefined ? [] : [`--table=${table}`]), live]);
+      const load = await run("python3", [program, "load", database], asVersion(database), dump.output);
       if (dump.code !== 0 || load.code !== 0) throw new Error(dump.problem + load.problem);
+    },
+
+    /** Loads the dump of another host into a version, as an import does. Returns what the card says. */
+    async importDump(database: string, dump: Buffer | string): Promise<string> {
+      const work = mkdtempSync(join(folder, "import-"));
+      mkdirSync(join(work, "tree"));
+      writeFileSync(join(work, "tree/old.sql"), dump);
+      const code = `[, $programs, $work, $name] = $argv; require "$programs/read_sql.php"; require "$programs/load_dump.php";
+        $file = filter_found($work, ['database' => ['path' => 'old.sql', 'name' => '']]);
+        create_database($name);
+        echo load_dump($file, false, ['https://old.example', 'https://new.example']);`;
+      const words = [`-dmysqli.default_port=${pair.port}`, "-r", code, "--", installedPrograms, work, database];
+      const { output, problem } = await run("php", words, asVersion(database));
+      if (problem !== "") throw new Error(problem);
+      return output.toString();
     },
 
     async runSwitch(source: string, kept: string, { table, before = "" }: SwitchOptions = {}) {
@@ -161,8 +182,32 @@ export function openShop(pair: ReplicatingPair) {
       const databases = ["--live", live, "--source", source, "--kept", kept];
       const states = ["--source-state", locateState(source), "--kept-state", locateState(kept)];
       const part = table === undefined ? [] : ["--table", table];
-      const { code, output, problem } = await runPython([program, ...databases, ...states, ...part]);
+      const { code, output, problem } = await run("python3", [program, ...databases, ...states, ...part]);
       return { code, said: `${output.toString()}${problem}`.trim() };
     },
   };
+}
+
+/** Orders have a parent, a child, a child in a further database, a sequence, a view and triggers. */
+export function fillShop(shop: Shop): void {
+  shop.write(live, [
+    "CREATE SEQUENCE numbers NOCACHE",
+    "CREATE TABLE customers (id INT PRIMARY KEY)",
+    `CREATE TABLE orders (id INT PRIMARY KEY, customer INT, follows INT, total INT, number INT DEFAULT NEXTVAL(numbers),
+       CONSTRAINT buyer FOREIGN KEY (customer) REFERENCES customers (id) ON DELETE CASCADE,
+       FOREIGN KEY (follows) REFERENCES orders (id) ON DELETE SET NULL, KEY (total))`,
+    `CREATE TABLE items (id INT PRIMARY KEY, \`order\` INT, price INT,
+       FOREIGN KEY (\`order\`) REFERENCES orders (id) ON DELETE CASCADE ON UPDATE NO ACTION, KEY (price)) WITH SYSTEM VERSIONING`,
+    "CREATE VIEW totals AS SELECT SUM(total) AS total FROM orders",
+    "CREATE FUNCTION twice(n INT) RETURNS INT RETURN 2 * n",
+    "CREATE TRIGGER second BEFORE INSERT ON orders FOR EACH ROW SET NEW.total = NEW.total + 1",
+    "CREATE TRIGGER third BEFORE INSERT ON orders FOR EACH ROW PRECEDES second SET NEW.total = twice(NEW.total)",
+    "CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DO 1",
+    "INSERT INTO customers VALUES (1), (2)",
+    "INSERT INTO orders (id, customer, total) VALUES (1, 1, 10), (2, 2, 20)",
+    "INSERT INTO items VALUES (1, 1, 5)",
+  ]);
+  shop.write("site_shop_books", [
+    "CREATE TABLE entries (id INT PRIMARY KEY, sale INT, CONSTRAINT sale FOREIGN KEY (sale) REFERENCES site_shop.orders (id))",
+  ]);
 }

@@ -7,7 +7,7 @@ import type { ReplicatingPair } from "../../../backups/programs/database-backups
 import { generateDatabase, readCollations } from "../../../backups/round-trip/generate-database.ts";
 import { listDifferences, type Contents } from "../../../backups/round-trip/read-contents.ts";
 import { connectAsRoot } from "../../../backups/round-trip/test-site.ts";
-import { live, openShop, startServers, version, type Shop } from "./shop.ts";
+import { fillShop, live, openShop, startServers, version, type Shop } from "./shop.ts";
 
 let pair: ReplicatingPair;
 
@@ -30,30 +30,6 @@ function expectEqualStandby(shop: Shop): void {
   shop.waitForStandby();
   const read = (database: string, index: 1 | 2) => omit(shop.read(database, index), /: STATUS$|^rows of numbers:/);
   for (const database of shop.listDatabases()) expectEqual(read(database, 1), read(database, 2));
-}
-
-/** Orders have a parent, a child, a child in a further database, a sequence, a view and triggers. */
-function fillShop(shop: Shop): void {
-  shop.write(live, [
-    "CREATE SEQUENCE numbers NOCACHE",
-    "CREATE TABLE customers (id INT PRIMARY KEY)",
-    `CREATE TABLE orders (id INT PRIMARY KEY, customer INT, follows INT, total INT, number INT DEFAULT NEXTVAL(numbers),
-       CONSTRAINT buyer FOREIGN KEY (customer) REFERENCES customers (id) ON DELETE CASCADE,
-       FOREIGN KEY (follows) REFERENCES orders (id) ON DELETE SET NULL, KEY (total))`,
-    `CREATE TABLE items (id INT PRIMARY KEY, \`order\` INT, price INT,
-       FOREIGN KEY (\`order\`) REFERENCES orders (id) ON DELETE CASCADE ON UPDATE NO ACTION, KEY (price)) WITH SYSTEM VERSIONING`,
-    "CREATE VIEW totals AS SELECT SUM(total) AS total FROM orders",
-    "CREATE FUNCTION twice(n INT) RETURNS INT RETURN 2 * n",
-    "CREATE TRIGGER second BEFORE INSERT ON orders FOR EACH ROW SET NEW.total = NEW.total + 1",
-    "CREATE TRIGGER third BEFORE INSERT ON orders FOR EACH ROW PRECEDES second SET NEW.total = twice(NEW.total)",
-    "CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DO 1",
-    "INSERT INTO customers VALUES (1), (2)",
-    "INSERT INTO orders (id, customer, total) VALUES (1, 1, 10), (2, 2, 20)",
-    "INSERT INTO items VALUES (1, 1, 5)",
-  ]);
-  shop.write("site_shop_books", [
-    "CREATE TABLE entries (id INT PRIMARY KEY, sale INT, CONSTRAINT sale FOREIGN KEY (sale) REFERENCES site_shop.orders (id))",
-  ]);
 }
 
 const listKeys = (shop: Shop, database: string): string[] =>

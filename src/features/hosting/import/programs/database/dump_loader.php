@@ -2,6 +2,7 @@
 // Written by Nonet. Runs the statements of a filtered dump so that the database holds what the dump holds: no trigger
 // fires, no event runs, and views come in an order that works.
 declare(strict_types=1);
+require_once __DIR__ . '/dump_events.php';
 require_once __DIR__ . '/resend_rows.php';
 require_once __DIR__ . '/suspend_triggers.php';
 require_once __DIR__ . '/table_engines.php';
@@ -11,15 +12,12 @@ final class DumpLoader {
   private const NOT_THERE_YET = [1054, 1146, 1305, 1356];
   /** Warnings by which MariaDB says that it stored something else than it was given, or skipped the row. */
   private const CHANGED_VALUE = [1048, 1062, 1263, 1264, 1265, 1292, 1299, 1300, 1366, 1406, 1526, 1977, 4025];
-  /** Warnings by which it says that an event's time is over. */
-  private const PAST_EVENT = [1544 => 'disabled', 1588 => 'left out'];
 
   private TableEngines $engines;
   private DumpStatement $current;
   /** @var array<string, array{DumpStatement, array<string, string>}> views that wait, with their settings */
   private array $views = [];
-  /** @var list<array{DumpStatement, array<string, string>}> */
-  private array $events = [];
+  private DumpEvents $events;
   private bool $hasTriggers = false;
   /** @var array<string, list<array{settings: array<string, string>, statement: string}>> by table */
   private array $droppedTriggers = [];
@@ -28,8 +26,6 @@ final class DumpLoader {
   /** @var array<string, string> the first few */
   private array $changedValues = [];
   private bool $hasMoreChangedValues = false;
-  /** @var array<string, string> */
-  private array $pastEvents = [];
 
   public function __construct(private readonly mysqli $database) {
     $database->set_charset('utf8mb4');
@@ -40,22 +36,15 @@ final class DumpLoader {
     // Harmless warnings must not crowd out those about values.
     $database->query('SET max_error_count = 65535');
     $this->engines = new TableEngines($database, $this->execute(...));
+    $this->events = new DumpEvents($database);
   }
 
-  /** Loads all but the events. */
+  /** Loads all but the events, which it writes to their file. */
   public function load(SqlReader $dump): void {
     foreach (read_statements($dump) as $statement) $this->attempt($statement, $this->run(...));
     $this->restoreTriggers();
     $this->createViews();
-  }
-
-  /** An event may run as soon as it exists, so this comes after all that changes the database. */
-  public function createEvents(): void {
-    foreach ($this->events as [$statement, $settings]) {
-      apply_session_settings($this->database, $settings);
-      $this->attempt($statement, fn() => $this->execute($statement->text));
-    }
-    $this->database->set_charset('utf8mb4');
+    $this->events->save();
   }
 
   /** @return list<string> */
@@ -69,8 +58,7 @@ final class DumpLoader {
       $said[] = 'Triggers did not fire for the rows that follow them in the dump, in: '
         . abridge_list(array_keys($this->shielded)) . '.';
     }
-    if ($this->pastEvents !== []) $said[] = 'Events whose time is over: ' . list_with_reasons($this->pastEvents) . '.';
-    return $said;
+    return [...$said, ...$this->events->describe()];
   }
 
   /** @param callable(DumpStatement): void $action */
@@ -96,7 +84,7 @@ final class DumpLoader {
     }
     if ($statement->kind === 'trigger') $this->hasTriggers = true;
     if ($statement->kind === 'event') {
-      $this->events[] = [$statement, read_session_settings($this->database)];
+      $this->events->add($statement);
     } elseif ($statement->kind === 'view' && $statement->verb !== 'drop') {
       $this->createView($statement);
     } elseif ($statement->kind === 'table') {
@@ -170,7 +158,6 @@ final class DumpLoader {
   private function readWarnings(): void {
     $statement = $this->current;
     foreach ($this->database->query('SHOW WARNINGS')->fetch_all() as [, $code, $message]) {
-      if (isset(self::PAST_EVENT[$code])) $this->pastEvents[$statement->name] = self::PAST_EVENT[$code];
       if ($statement->kind !== 'table' || !in_array((int) $code, self::CHANGED_VALUE, true)) continue;
       $cause = describe_cause($message);
       $key = "$statement->name $cause";

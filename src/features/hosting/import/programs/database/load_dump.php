@@ -7,6 +7,7 @@ require_once __DIR__ . '/add_keys.php';
 require_once __DIR__ . '/address_change.php';
 require_once __DIR__ . '/dump_loader.php';
 require_once __DIR__ . '/repair_texts.php';
+require_once __DIR__ . '/set_keys_aside.php';
 
 /** The dump that was found, as MariaDB here takes it; `null` where there is none. */
 function filter_found(string $work, array $look): ?string {
@@ -30,17 +31,17 @@ function is_latin(string $work, array $look): bool {
 /**
  * Loads what `filter_found` has written into the empty database. Returns what there is to say about it.
  *
- * @param array{}|array{string, string} $addresses the old one and the new one, replaced before any event can run
+ * @param array{}|array{string, string} $addresses the old one and the new one
  */
 function load_dump(string $file, bool $isLatin, array $addresses = []): string {
   $addressChange = $addresses === [] ? null : new AddressChange(...$addresses);
   $loader = new DumpLoader(connect());
   try {
     $loader->load(new SqlReader(fopen($file, 'r')));
+    set_keys_aside((string) getenv('DB_DATABASE'));
     $database = connect_strictly();
     $tables = count_things($database->query('SHOW TABLES')->num_rows, 'table');
     $changes = [...add_keys($database), ...($isLatin ? [] : repair_texts()), ...$addressChange?->apply() ?? []];
-    $loader->createEvents();
   } catch (DumpError $error) {
     refuse($error->getMessage());
   }

@@ -2,6 +2,7 @@
 // Written by Nonet. Loads a dump that Nonet has made itself: as it is, and compared with the server that it came from.
 declare(strict_types=1);
 require_once __DIR__ . '/read_exact_dump.php';
+require_once __DIR__ . '/set_keys_aside.php';
 
 const EDITED_DUMP_HINT = 'If you have edited the dump on purpose, delete its first line and import it again:'
   . ' it is then loaded like the dump of another host, and not compared.';
@@ -28,7 +29,10 @@ function load_exact_dump(string $file, string $work, string $database): string {
   // One pipe takes both: it prints a single line, to one of them.
   $process = proc_open($words, [0 => ['file', $file, 'r'], 1 => ['pipe', 'w'], 2 => ['redirect', 1]], $pipes);
   $said = trim((string) stream_get_contents($pipes[1]));
-  if (proc_close($process) === 0) return $said;
+  if (proc_close($process) === 0) {
+    set_keys_aside($database);
+    return $said;
+  }
   // People can edit an export, but no copy that is a dump alone.
   refuse(is_dir("$work/tree/site") ? rtrim($said, '.') . '. ' . EDITED_DUMP_HINT : $said);
 }

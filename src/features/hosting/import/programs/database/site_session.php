@@ -30,6 +30,11 @@ function read_session_settings(mysqli $database): array {
 
 /** @param array<string, string> $settings */
 function apply_session_settings(mysqli $database, array $settings): void {
+  $database->query(render_session_settings($database, $settings));
+}
+
+/** @param array<string, string> $settings */
+function render_session_settings(mysqli $database, array $settings): string {
   $assign = fn(string $name, string $value): string => "$name = '{$database->real_escape_string($value)}'";
-  $database->query('SET ' . implode(', ', array_map($assign, array_keys($settings), $settings)));
+  return 'SET ' . implode(', ', array_map($assign, array_keys($settings), $settings));
 }

@@ -17,6 +17,8 @@ from .sequence_defaults import SequenceDefault, read_defaults
 from .stored_code import label, list_triggers
 
 PLAN_FILE = "switch.json"
+# Written by the importer: the keys of a loaded version that refer to other databases.
+KEYS_FILE = "foreign_keys.json"
 
 
 @dataclass(frozen=True)
@@ -159,10 +161,11 @@ def read_part(live: Database, owner: Database, table: str | None, keys: list[For
 
 
 def read_aside(request: Request, new: Part) -> Aside:
-    """Returns what an earlier switch has set aside when it made the source, as far as it belongs to the part."""
+    """Returns what the importer or an earlier switch has set aside when it made the source, as far as it belongs to the part."""
     earlier = load_plan(request.source_state)
     if earlier is None:
-        return Aside()
+        keys = decode_field("keys", read_json(request.source_state / KEYS_FILE).get("keys", []))
+        return Aside([], [key for key in keys if key.table in new.tables])
     if earlier.report is None:
         raise DatabaseError(f"the switch that has kept {request.source} is not finished. Repeat the command that began it")
     present = {label(program) for program in new.programs}
