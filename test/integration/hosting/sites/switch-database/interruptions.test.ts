@@ -21,6 +21,17 @@ def send_and_die(session, sql):
         os.kill(os.getpid(), 9)
 nonet.session.Session.send = send_and_die`;
 
+/** Kills the program once the server has run a statement that begins so. @param ran Python for what it runs of that `sql` */
+const killAt = (pattern: string, ran = "sql") => `
+import os, re, nonet.session
+query = nonet.session.Session.query
+def query_and_die(session, sql):
+    if not re.match(${JSON.stringify(pattern)}, sql):
+        return query(session, sql)
+    query(session, ${ran})
+    os.kill(os.getpid(), 9)
+nonet.session.Session.query = query_and_die`;
+
 /** A client of the site that has answered once, and ends when its input does. */
 async function connect(shop: Shop, statements: string) {
   const client = spawn("mariadb", ["--no-defaults", ...shop.logIn(live), "-NBnf", "--delimiter=//", live]);
@@ -114,6 +125,30 @@ nonet.session.Session.send = demote_and_send`;
     expect((await shop.runSwitch(version(1), version(2))).said).toMatch(/is kept\.$/);
     const keys = `SELECT COUNT(*) FROM information_schema.referential_constraints WHERE unique_constraint_schema = '${live}'`;
     expect(shop.sql(`SELECT total FROM ${live}.totals; ${keys}`)).toBe("62\n4");
+  });
+
+  test("has a new table draw from a new sequence from its first moment", async () => {
+    const shop = openShop(pair);
+    shop.write(version(1), [
+      "CREATE SEQUENCE numbers START WITH 7",
+      "CREATE TABLE tickets (n INT DEFAULT NEXTVAL(numbers))",
+    ]);
+    for (const statement of ["ALTER TABLE", "RENAME TABLE .*_waiting"])
+      expect(await shop.runSwitch(version(1), version(2), { before: killAt(statement) })).toMatchObject({ code: null });
+    shop.write(live, ["INSERT INTO tickets VALUES ()"]);
+    expect(await shop.runSwitch(version(1), version(2))).toMatchObject({ code: 0 });
+    expect(shop.sql(`SELECT n FROM ${live}.tickets`)).toBe("7");
+  });
+
+  test("drops the twin of a trigger that a takeover has left", async () => {
+    const shop = openShop(pair);
+    await prepareVersion(shop);
+    const before = killAt("BEGIN NOT ATOMIC EXECUTE", `sql.partition(";")[0] + "; END"`);
+    await shop.runSwitch(version(1), version(2), { table: "orders", before });
+    const triggers = `SELECT trigger_name FROM information_schema.triggers WHERE trigger_schema = '${live}' ORDER BY action_order`;
+    expect(shop.sql(triggers).split("\n")).toHaveLength(3);
+    expect(await shop.runSwitch(version(1), version(2), { table: "orders" })).toMatchObject({ code: 0 });
+    expect(shop.sql(triggers)).toBe("third\nsecond");
   });
 
   test.for([undefined, "visits"])(

@@ -115,6 +115,9 @@ class Steps:
         self.leaving = self.name_temporarily("old", {trigger.table or "" for trigger in plan.old.list_programs("trigger")})
         self.displaced_views = self.name_temporarily("view", {view.name for view in plan.old.list_programs("view")} & {*plan.new.tables})
         self.disguises = self.name_temporarily("trigger", {trigger.name for trigger in plan.new.list_programs("trigger")})
+        # A default can only name a sequence that exists, so those that the live database lacks come first.
+        needed = {name for default in plan.new.defaults for name in default.list_sequences()}
+        self.early = {name: name for name in sorted(needed.intersection(plan.new.tables) - plan.old.list_names())}
         # What was left out, with the reason.
         self.refusals: list[str] = []
 
@@ -135,17 +138,21 @@ class Steps:
                 require_fit(live, key, source.name, (self.kept.name, f"{self.plan.prefix}_probe"))
         drop_keys(live, [key for key in new.keys if key not in self.plan.source_aside.keys])
         drop_keys(live, [key for key in self.plan.outer_keys if key.parent_database == source.name])
+        self.bring_in(self.early)
         point_defaults(live, new.defaults, source.name, live.name)
         # The new triggers may call them from the first moment.
         for routine in list_only_in(new, self.old, "routine"):
             create_program(live, routine)
         for trigger in new.list_programs("trigger"):
             drop_program(source, trigger)
-        if self.arriving:
-            live.rename([((source.name, name), (live.name, temporary)) for name, temporary in self.arriving.items()])
+        self.bring_in(self.arriving)
         for trigger in new.list_programs("trigger"):
             create_program(live, disguise_trigger(trigger, self.disguises[trigger.name], self.arriving[trigger.table or ""]))
         live.set_options(self.old.collation)
+
+    def bring_in(self, names: dict[str, str]) -> None:
+        if names:
+            self.live.rename([((self.source.name, name), (self.live.name, there)) for name, there in names.items()])
 
     def exchange(self) -> None:
         live, source, kept = self.live.name, self.source.name, self.kept.name
@@ -159,7 +166,8 @@ class Steps:
         leaving, arriving = self.leaving, self.arriving
         moves = [((live, name), (live, leaving[name]) if name in leaving else (kept, name)) for name in self.old.tables]
         moves += [((live, name), (live, temporary)) for name, temporary in self.displaced_views.items()]
-        moves += [((live, arriving[name]) if name in arriving else (source, name), (live, name)) for name in self.new.tables]
+        later = [name for name in self.new.tables if name not in self.early]
+        moves += [((live, arriving[name]) if name in arriving else (source, name), (live, name)) for name in later]
         self.live.rename([*moves, (self.waiting_mark, self.switched_mark)])
 
     def take_back(self) -> None:
@@ -171,7 +179,7 @@ class Steps:
         live.set_options(self.old.collation)
         for routine in list_only_in(new, self.old, "routine"):
             drop_program(live, routine)
-        self.send_away(self.arriving, source)
+        self.send_away(self.arriving | self.early, source)
         point_defaults(live, new.defaults, source.name, source.name)
         outer_keys = [key for key in self.plan.outer_keys if key.parent_database == source.name]
         add_keys(live, [key for key in new.keys if key not in aside.keys] + outer_keys)
@@ -195,7 +203,6 @@ class Steps:
     def finish(self) -> Plan:
         """Returns the plan with its results. What visitors would miss most comes first."""
         live, is_whole = self.live, self.plan.table is None
-        point_defaults(live, self.new.defaults, live.name, live.name)
         keys = [key.move(live.name) for key in self.new.keys] + self.plan.outer_keys
         self.refusals += [f"{key.label()}: {error}" for key, error in add_keys(live, keys)]
         if is_whole:
