@@ -40,7 +40,7 @@ it("reloads the configuration on SIGHUP, and keeps the old one if the new one is
     const changes = "New configuration: people: dave removed and erin added; clusters: staging added.";
     expect(await disconnect()).toBe(changes);
     expect(await usages("dave")).toEqual([]);
-    expect(await usages("erin")).toContain("/cluster build [cluster]");
+    expect(await usages("erin")).toContain("/cluster build [cluster] [sites]");
     expect(await usages(machineOwner)).toContain("/cluster destroy CLUSTER");
     expect(await readFile(join(dir, "nonet.log"), "utf8")).toContain(changes);
     const watcher = { card: () => undefined, ask: () => Promise.resolve(null) };

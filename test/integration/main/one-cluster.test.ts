@@ -116,6 +116,6 @@ describe("help is whole", () => {
   });
 
   it("guesses what a topic means", async () => {
-    expect(await usages("/help cluser")).toContain("/cluster build [cluster]");
+    expect(await usages("/help cluser")).toContain("/cluster build [cluster] [sites]");
   });
 });
