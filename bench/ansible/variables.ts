@@ -26,7 +26,7 @@ import { drbdResource, filesystem, storageSize } from "../../src/cluster/storage
 import { file } from "../../src/cluster/machine/ops/file.ts";
 import { flagFile } from "../../src/features/hosting/traffic/ops/flag-files.ts";
 import { handedOverMail, movedMails, testMail } from "../../src/features/hosting/mail/ops/mail.ts";
-import { trialCopy } from "../../src/features/backups/ops/trial-copy.ts";
+import { stagedFiles } from "../../src/features/hosting/sites/ops/staged-files.ts";
 import { hostname } from "../../src/cluster/machine/ops/hostname.ts";
 import { firewall } from "../../src/cluster/firewall/ops/iptables.ts";
 import { keyFile } from "../../src/cluster/machine/ops/key-file.ts";
@@ -81,11 +81,12 @@ import { statusRow } from "../../src/cluster/web/ops/status-row.ts";
 import { stoppedBackup } from "../../src/features/backups/ops/stopped-backup.ts";
 import { unit } from "../../src/cluster/machine/ops/systemd.ts";
 import {
-  continuedSite,
-  forgottenVersion,
-  preparedVersion,
-  servedVersion,
+  createdVersion,
+  deletedVersion,
+  heldRequests,
+  switchedVersion,
 } from "../../src/features/hosting/sites/ops/site-version.ts";
+import { continuedSite } from "../../src/features/hosting/sites/ops/live-folder.ts";
 import { timeZones } from "../../src/cluster/database/ops/time-zones.ts";
 import { unitFiles } from "../../src/cluster/machine/ops/unit-files.ts";
 import { groupMember, user } from "../../src/cluster/machine/ops/user.ts";
@@ -233,8 +234,8 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("brings a node back that was off", acceptedLoss, ban, confirmedDead, drbdLink, fenceConstraint),
   ...leaves("hosts sites", closedFolder, builtRelease, deletedRelease, unpackedRelease, followedRelease),
   ...leaves("hosts sites", siteCopy, copiedFiles, removedSite, siteTask, droppedDatabase),
-  ...leaves("hosts sites", preparedVersion, servedVersion, forgottenVersion, continuedSite),
-  ...leaves("hosts sites", flagFile, movedMails, testMail, handedOverMail, trialCopy),
+  ...leaves("hosts sites", createdVersion, stagedFiles, heldRequests, switchedVersion, deletedVersion, continuedSite),
+  ...leaves("hosts sites", flagFile, movedMails, testMail, handedOverMail),
   ...leaves("is kept on the storage", createdFolder, ownedLinks, folderInView),
   ...leaves("copies a database again", seededData, oldData, gtidPosition, ownWrites, upgradedTables, keptCopies),
   ...leaves("exchanges keys", hostKey),

@@ -418,8 +418,7 @@ function chooseFirstServer(run: Run, cluster: Cluster, site: HostedSite, source:
 
 /** People can upload files while the site is set up and its archive is fetched, or while the bot is down. */
 function checkStillEmpty(run: Run, cluster: Cluster, { name }: HostedSite, version: SiteVersion): Promise<void> {
-  // A version without a database of its own keeps the live one, in which its test may have created tables.
-  const kinds = contentKinds.filter((kind) => kind !== "tables" || version.database === version.name);
+  const kinds = contentKinds.filter((kind) => kind !== "tables" || version.part.database !== false);
   return run.step({ name: "still empty", title: `Check that ${name} is still empty` }, async (context) => {
     await requireEmptySite(context, cluster, {
       site: name,

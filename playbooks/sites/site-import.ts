@@ -1,23 +1,33 @@
-import { withKeysOfRemovedSite } from "./steps/removed-site-keys.ts";
 import { z } from "zod";
 import { ClusterName, type Cluster } from "../../src/core/cluster/cluster.ts";
-import { siteDatabase, SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
+import { SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
 import { formatSiteOptions, ServerOption } from "../../src/core/settings/site-options.ts";
 import { isManagedInFile } from "../../src/core/cluster/configured-sites.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
+import { checkRestoreRoom } from "../backups/steps/check-restore-room.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { changeServer, describeApache, nameServer } from "./steps/change-server.ts";
 import { chooseServer, findPlannedServer, planServer, type ServerChoice } from "./steps/import-server.ts";
 import { playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { copyDays, riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
-import { siteVersions } from "../../src/features/hosting/sites/ops/site-version.ts";
-import { askWebServer } from "../steps/web/ask-web-server.ts";
+import { SiteVersion, VersionName, type SitePart } from "../../src/features/hosting/sites/ops/site-version.ts";
 import { describeWrites, describeWrittenFiles } from "./steps/describe-writes.ts";
 import { findFilesCopy } from "./steps/copy-before-commands.ts";
-import { describeArchive, inspectArchive, formatArchiveName } from "./steps/inspect-archive.ts";
+import { describeArchive, inspectArchive, formatArchiveName, type Archive } from "./steps/inspect-archive.ts";
+import { withKeysOfRemovedSite } from "./steps/removed-site-keys.ts";
 import { replaceSite, type Replacement } from "./steps/replace-site.ts";
-import { findVersion, serveStoredVersion } from "./steps/serve-version.ts";
+import { serveVersion } from "./steps/serve-version.ts";
+import {
+  describePart,
+  describeRest,
+  describeSwitchImpact,
+  isEmptyPart,
+  listLosses,
+  narrowPart,
+  OnlyOption,
+} from "./steps/site-part.ts";
+import { findVersion, readVersions } from "./steps/site-versions.ts";
 import { copyStaysUntil, listSiteCopies } from "./steps/site-copies.ts";
 import { checkDomains } from "./steps/check-domains.ts";
 import { loadSite, siteChanges } from "./steps/site-releases.ts";
@@ -65,67 +75,59 @@ const input = z.object({
   server: ServerOption.optional().describe(
     "web server of the site from now on; without it, an archive may choose Apache",
   ),
+  only: OnlyOption,
 });
 type Input = z.infer<typeof input>;
 
-/** Whether `from` names a stored version, such as `20261222041530`: the state before an import, or a preview. */
-const isVersion = (from: string): boolean => /^\d{14}$/.test(from);
+/** Whether `from` names a version, such as `20261222041530`: the state before an import, a preview or a test copy. */
+const isVersion = (from: string): boolean => VersionName.safeParse(from).success;
 
-const isCopyName = (from: string, copies: readonly string[]): boolean => from.endsWith(".gz") && copies.includes(from);
-
-const toArchive = ({ from, pages, database }: Input, isCopy: boolean) => ({
-  source: from,
-  isCopy,
-  choice: { ...(pages !== undefined && { site: pages }), ...(database !== undefined && { database }) },
+/** What an import that names no version reads: an archive, the files of a safety copy, or both. */
+const ImportSource = z.object({
+  hasArchive: z.boolean(),
+  isCopy: z.boolean(),
+  files: z.string().optional(),
+  /** When the safety copy was begun, in milliseconds since 1970. */
+  since: z.number().optional(),
 });
+type ImportSource = z.infer<typeof ImportSource>;
+
+async function findSource(
+  context: PlanContext,
+  cluster: Cluster,
+  site: HostedSite,
+  { from, only }: Input,
+): Promise<ImportSource> {
+  const copies = await listSiteCopies(context, cluster, site);
+  const isCopy = from.endsWith(".gz") && copies.includes(from);
+  const files = isCopy ? findFilesCopy(from) : undefined;
+  if (files === undefined) return { hasArchive: true, isCopy };
+
+  const since = Date.parse(files.replace(/^\w+-(.{10})-(..)(..)(..)$/, "$1T$2:$3:$4Z"));
+  if (!copies.includes(files) || only === "database") return { hasArchive: true, isCopy, since };
+  return { hasArchive: only !== "files", isCopy, files, since };
+}
+
+function toArchive({ from, pages, database, only }: Input, { hasArchive, isCopy }: ImportSource): Archive | null {
+  if (!hasArchive) return null;
+  const paths = { ...(pages !== undefined && { site: pages }), ...(database !== undefined && { database }) };
+  return { source: from, isCopy, choice: { ...paths, ...(only !== undefined && { only }) } };
+}
 
 /** Replaces the content of a site with an archive, a copy or a stored version. */
 const importSite = playbook({
   name: "site import",
   summary: "Import an existing site, or restore a copy",
   access: "operator",
-  version: 2,
+  version: 3,
   input,
   // The previous content is stored as a version.
   risk: riskOfLoss("replaces", copyDays.beforeReplacement),
 
   async plan(context, wanted) {
     const { cluster, site } = await loadSite(context.services, wanted);
-    const { from, mode } = wanted;
     await refuseServerOption(context, wanted, site);
-    const name = formatArchiveName(from);
-    const retention = `The current version is kept until ${copyStaysUntil(context.services)}.`;
-    const changes = siteChanges(cluster, site.name, { field: "content", have: "as it is", want: name });
-    if (isVersion(from)) {
-      const lostWrites = await describeSwitch(context, cluster, site, from);
-      const summary = `Switches ${site.name} to version ${from}.${lostWrites} ${retention}`;
-      const choice = await chooseServer(context.services, wanted.cluster, site, {}, wanted.server);
-      return addServer(context, cluster, site, choice, { summary, changes });
-    }
-
-    const copies = await listSiteCopies(context, cluster, site);
-    const isCopy = isCopyName(from, copies);
-    const hasFilesCopy = isCopy && copies.includes(findFilesCopy(from) ?? "");
-    const { web } = await askWebServer(context, cluster, siteVersions(site));
-    const contents = await inspectArchive(context, cluster, web, site, toArchive(wanted, isCopy));
-
-    // A plan without changes needs no approval; the run then lists the candidates.
-    if (contents.choices.length > 0)
-      return { summary: `${name} has several candidates for the pages or the database.` };
-
-    const lostWrites = isCopy ? await describeWrites(context, cluster, site, { copy: from }) : "";
-    const description = describeArchive(contents, site.domains, wanted.address, hasFilesCopy);
-    const timing = `The current site stays live until ${mode === "preview" ? "you switch" : "the new one answers"}.`;
-    // A copy has run on this site, with its server.
-    const choice = await chooseServer(context.services, wanted.cluster, site, isCopy ? {} : contents, wanted.server);
-    return addServer(context, cluster, site, choice, {
-      summary: `Imports ${name} into ${site.name}: ${description}${lostWrites} ${timing} ${retention}`,
-      ...(mode !== "preview" && {
-        impact: `Visitors of ${site.name} get the imported content instead of the current one.`,
-      }),
-      changes,
-      fingerprint: JSON.stringify([contents.site, contents.database, ...(contents.account ? [contents.account] : [])]),
-    });
+    return (isVersion(wanted.from) ? planVersion : planArchive)(context, cluster, site, wanted);
   },
 
   async run(run, wanted) {
@@ -140,6 +142,92 @@ const importSite = playbook({
   },
 });
 
+const describeRetention = ({ services }: PlanContext): string =>
+  `What it replaces is kept until ${copyStaysUntil(services)}.`;
+
+const listContentChanges = (cluster: Cluster, site: HostedSite, { from }: Input) =>
+  siteChanges(cluster, site.name, { field: "content", have: "as it is", want: formatArchiveName(from) });
+
+async function planVersion(
+  context: PlanContext,
+  cluster: Cluster,
+  site: HostedSite,
+  wanted: Input,
+): Promise<PlanDetails> {
+  const version = await findVersion(context, cluster, site, wanted.from);
+  const part = choosePart(version, wanted);
+  const lostWrites = await describeLaterWrites(context, cluster, site, version, part);
+  const choice = await chooseServer(context.services, wanted.cluster, site, {}, wanted.server);
+  return addServer(context, cluster, site, choice, {
+    summary: joinSentences(
+      `Makes ${describePart(part)} of version ${version.name} live in ${site.name}.${lostWrites}`,
+      describeRest(part),
+      describeRetention(context),
+    ),
+    impact: describeSwitchImpact(part),
+    losses: listLosses(site.name, part, version.since),
+    changes: listContentChanges(cluster, site, wanted),
+  });
+}
+
+/** @throws OpsError `bad_input` if the version lacks the part that is asked for, or if it is to be previewed */
+function choosePart({ name, part: offered }: SiteVersion, { only, mode }: Input): SitePart {
+  const part = narrowPart(offered, only);
+  if (!isEmptyPart(part) && mode === undefined) return part;
+  throw new OpsError({
+    code: "bad_input",
+    message: isEmptyPart(part)
+      ? `Version ${name} has only ${describePart(offered)}.`
+      : `Version ${name} can only go live; it gets no new preview.`,
+    state: "Nothing was changed.",
+    hint: `To make that live, leave ${isEmptyPart(part) ? "only=" : "preview"} out.`,
+  });
+}
+
+async function planArchive(
+  context: PlanContext,
+  cluster: Cluster,
+  site: HostedSite,
+  wanted: Input,
+): Promise<PlanDetails> {
+  const { from, mode } = wanted;
+  const name = formatArchiveName(from);
+  const { web } = await readVersions(context, cluster, site);
+  const source = await findSource(context, cluster, site, wanted);
+  const archive = toArchive(wanted, source);
+  const contents = archive === null ? null : await inspectArchive(context, cluster, web, site, archive);
+
+  // A plan without changes needs no approval; the run then lists the candidates.
+  if (contents !== null && contents.choices.length > 0)
+    return { summary: `${name} has several candidates for the pages or the database.` };
+
+  const part = { database: Boolean(contents?.database), files: source.files !== undefined || Boolean(contents?.site) };
+  if (!part.database) await checkRestoreRoom(context, cluster, { site: site.name, countsFiles: false, servers: [] });
+  const lostWrites = source.isCopy && part.database ? await describeWrites(context, cluster, site, { copy: from }) : "";
+  const description =
+    contents === null
+      ? "its files. The database stays."
+      : describeArchive(contents, site.domains, wanted.address, source.files !== undefined);
+  const timing = `The current site stays live until ${mode === "preview" ? "you switch" : "the new one answers"}.`;
+  // A copy has run on this site, with its server.
+  const choice = await chooseServer(
+    context.services,
+    wanted.cluster,
+    site,
+    source.isCopy ? {} : (contents ?? {}),
+    wanted.server,
+  );
+  return addServer(context, cluster, site, choice, {
+    summary: `Imports ${name} into ${site.name}: ${description}${lostWrites} ${timing} ${describeRetention(context)}`,
+    ...(mode !== "preview" && {
+      impact: `Visitors of ${site.name} get the imported content instead of the current one. ${describeSwitchImpact(part)}`,
+      losses: listLosses(site.name, part, source.since ?? null),
+    }),
+    changes: listContentChanges(cluster, site, wanted),
+    fingerprint: JSON.stringify([contents?.site, contents?.database, ...(contents?.account ? [contents.account] : [])]),
+  });
+}
+
 async function importContent(
   run: Run,
   cluster: Cluster,
@@ -148,11 +236,29 @@ async function importContent(
   ofServer: Pick<Replacement, "undoOptions"> & { readonly beforeSwitch?: () => Promise<void> },
 ): Promise<HelpfulResult> {
   const { from, mode } = wanted;
-  if (isVersion(from)) return serveStoredVersion(run, cluster, site, from, ofServer);
+  if (isVersion(from)) {
+    const step = { name: "version", title: `Find version ${from}`, value: SiteVersion };
+    const version = await run.step(step, async (context) => ({
+      sentence: `Version ${from} exists.`,
+      value: await findVersion(context, cluster, site, from),
+    }));
+    const part = choosePart(version, wanted);
+    await ofServer.beforeSwitch?.();
+    const done = `Made ${describePart(part)} of version ${from} live in ${site.name}`;
+    return serveVersion(run, cluster, { site, version, part, done, undoOptions: ofServer.undoOptions });
+  }
 
-  const isCopy = await checkIfCopy(run, cluster, site, from);
+  const source = await run.step(
+    { name: "copies", title: `List the copies of ${site.name}`, value: ImportSource },
+    async (context) => {
+      const value = await findSource(context, cluster, site, wanted);
+      return { sentence: `${formatArchiveName(from)} is ${value.isCopy ? "" : "not "}a copy of ${site.name}.`, value };
+    },
+  );
   const result = await replaceSite(run, cluster, site, {
-    archive: toArchive(wanted, isCopy),
+    archive: toArchive(wanted, source),
+    files: source.files,
+    since: source.since,
     name: formatArchiveName(from),
     isPreview: mode === "preview",
     ...(wanted.address !== undefined && { formerDomain: wanted.address }),
@@ -190,17 +296,13 @@ async function addServer(
 
   const { changes, note, effects } = await planServer(context, cluster, site, changed);
   const isOther = nameServer(changed) !== nameServer(site);
-  const live = `The live site gets ${nameServer(changed)} first, because all versions of a site share its server.`;
-  const impact = joinSentences(
-    plan.impact,
-    isOther && live,
-    changed.server === "apache" && describeApache(changed),
-    ...effects,
-  );
+  const live = `The live site gets ${nameServer(changed)} first and keeps it, because previews use the server of their site.`;
+  const impact = joinSentences(plan.impact, changed.server === "apache" && describeApache(changed), ...effects);
   const back = isOther && `If the live site or the import fails, ${site.name} returns to ${nameServer(site)}.`;
   return {
     ...warned,
     summary: joinSentences(
+      isOther && live,
       plan.summary,
       reason || `Sets its server to ${formatSiteOptions(changed).server}.`,
       back,
@@ -211,46 +313,28 @@ async function addServer(
   };
 }
 
-function checkIfCopy(run: Run, cluster: Cluster, site: HostedSite, from: string): Promise<boolean> {
-  const step = { name: "copies", title: `List the copies of ${site.name}`, value: z.boolean() };
-  return run.step(step, async (context) => {
-    const value = isCopyName(from, await listSiteCopies(context, cluster, site));
-    return { sentence: `${from} is ${value ? "" : "not "}a copy of ${site.name}.`, value };
-  });
-}
-
 /** Command that repeats this import with the same options. */
 function formatCommand(wanted: Input): string {
-  const options = (["mode", "pages", "database", "address", "server"] as const)
+  const options = (["mode", "pages", "database", "address", "server", "only"] as const)
     .filter((option) => wanted[option] !== undefined)
     .map((option) => `${option}="${wanted[option]}"`);
   return [`/site import ${wanted.cluster} ${wanted.site} "${wanted.from}"`, ...options].join(" ");
 }
 
-/** The name of a version is its time in UTC. */
-const parseVersionTime = (name: string): number =>
-  Date.parse(name.replace(/(....)(..)(..)(..)(..)(..)/, "$1-$2-$3T$4:$5:$6Z"));
-
-/** Describes the writes to the live site that a stored version lacks. Each sentence begins with a space. */
-async function describeSwitch(
+/** Describes the writes to the live site that a part of a version lacks. Each sentence begins with a space. */
+async function describeLaterWrites(
   context: PlanContext,
   cluster: Cluster,
   site: HostedSite,
-  wanted: string,
+  { since, database }: SiteVersion,
+  part: SitePart,
 ): Promise<string> {
-  const version = await findVersion(context, cluster, site, wanted);
-  const { value: versions } = await askWebServer(context, cluster, siteVersions(site));
-  const liveName = versions.served?.name ?? "";
-  const time = parseVersionTime(liveName > version.name ? liveName : version.name);
-
-  const files = await describeWrittenFiles(context, cluster, site, time);
-
-  // After an import of files only, both versions share a database.
-  if ((versions.served?.database ?? "0") === version.database) return files;
-
-  const initialDatabase = siteDatabase(site);
-  const database = version.database === "0" ? initialDatabase : `${initialDatabase}_${version.database}`;
-  return `${await describeWrites(context, cluster, site, { time, database })}${files}`;
+  if (since === null) return "";
+  const table = typeof part.database === "string" ? part.database : undefined;
+  const rows =
+    part.database === false ? "" : await describeWrites(context, cluster, site, { time: since, database }, table);
+  const folder = typeof part.files === "string" ? part.files : undefined;
+  return `${rows}${part.files === false ? "" : await describeWrittenFiles(context, cluster, site, since, folder)}`;
 }
 
 export const siteImport = withKeysOfRemovedSite(importSite);

@@ -10,7 +10,7 @@ import {
 } from "../../src/core/cluster/cluster.ts";
 import { isManagedInFile } from "../../src/core/cluster/configured-sites.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
-import { siteDatabase, SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
+import { copyAccount, siteDatabase, SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
 import { completeSite } from "../../src/core/settings/site-app.ts";
 import type { Loss } from "../../src/core/run/loss.ts";
 import { dayMs } from "../../src/core/util/time-units.ts";
@@ -154,6 +154,7 @@ async function deleteData(run: Run, cluster: Cluster, site: string, packed: Pack
     "db",
     desiredItem(droppedDatabase, {
       name: siteDatabase({ name: site }),
+      users: [siteDatabase({ name: site }), copyAccount({ name: site })],
       host,
       others: [...ofVersions, ...further],
       dropped: true,

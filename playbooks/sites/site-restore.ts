@@ -1,7 +1,19 @@
 import { z } from "zod";
 import { BackupCleaning, backupCleaningSnapshot } from "../../src/features/backups/cleaning-record.ts";
 import { ClusterName, type Cluster } from "../../src/core/cluster/cluster.ts";
-import { joinWithAnd } from "../../src/core/util/format.ts";
+import { OpsError } from "../../src/core/util/errors.ts";
+import type { SitePart } from "../../src/features/hosting/sites/ops/site-version.ts";
+import {
+  describePart,
+  describeRest,
+  describeSwitchImpact,
+  isEmptyPart,
+  listLosses,
+  narrowPart,
+  OnlyOption,
+  wholeSite,
+} from "./steps/site-part.ts";
+import { readVersions } from "./steps/site-versions.ts";
 import { SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
 import { describeMoment, findMoment, formatMoment, ownZone, type Moment } from "../../src/core/util/moment.ts";
 import { playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
@@ -49,6 +61,7 @@ const input = z.object({
     .describe("restore only this folder, into the current files")
     .meta({ examples: ["wp-content/uploads"] }),
   address: FormerAddress.optional(),
+  only: OnlyOption,
 });
 type Input = z.infer<typeof input>;
 
@@ -56,12 +69,21 @@ type Input = z.infer<typeof input>;
 const toStoredInput = (wanted: Input): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(wanted).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])));
 
-/** Whether the whole site is restored, rather than a table or a folder. */
-const isWhole = ({ table, folder }: Input): boolean => table === undefined && folder === undefined;
+/** @throws OpsError `bad_input` if `only` rules out the table or the folder that is named */
+function choosePart({ table, folder, only }: Input): SitePart {
+  if (table === undefined && folder === undefined) return narrowPart(wholeSite, only);
+  if (only === undefined) return { database: table ?? false, files: folder ?? false };
+  throw new OpsError({
+    code: "bad_input",
+    message: `only=${only} restores all of the ${only}, so it cannot be combined with table= or folder=.`,
+    state: "Nothing was changed.",
+    hint: "Leave one of them out.",
+  });
+}
 
-const hasFiles = (wanted: Input): boolean => isWhole(wanted) || wanted.folder !== undefined;
-
-const hasTables = (wanted: Input): boolean => isWhole(wanted) || wanted.table !== undefined;
+const hasFiles = (wanted: Input): boolean => choosePart(wanted).files !== false;
+const hasTables = (wanted: Input): boolean => choosePart(wanted).database !== false;
+const isWhole = ({ table, folder, only }: Input): boolean => (table ?? folder ?? only) === undefined;
 
 /** The backups of the files are always needed: they also tell which database the site used. */
 const sourcesOf = (wanted: Input): readonly BackupSource[] => (hasTables(wanted) ? ["databases", "files"] : ["files"]);
@@ -78,13 +100,14 @@ async function requireBackups(services: Services, cluster: string): Promise<void
 /** Restores a site as it was, as a preview beside the live one or in its place. */
 export const siteRestore = playbook({
   name: "site restore",
-  summary: "Restore a site, a table or a folder from the backups, to any second",
+  summary: "Restore a site, its database, its files, a table or a folder from the backups, to any second",
   access: "operator",
   input,
   risk: "reversible",
   impact: "None: this only prepares a preview. The live site stays as it is until you choose “Go live” afterwards.",
 
   async checkInput(services, wanted) {
+    choosePart(wanted);
     await requireBackups(services, wanted.cluster);
     const time = readSaidMoment(wanted.time);
     const now = services.clock.now();
@@ -94,6 +117,8 @@ export const siteRestore = playbook({
   async plan(context, wanted) {
     const { cluster, site } = await loadSite(context.services, wanted);
     await requireBackups(context.services, wanted.cluster);
+    const part = choosePart(wanted);
+    await readVersions(context, cluster, site);
     const moment = await resolveMoment(context, cluster, site, wanted.time);
     const now = context.services.clock.now();
 
@@ -113,7 +138,7 @@ export const siteRestore = playbook({
     const isReplaced = wanted.mode === "replace";
     const goingLive =
       isReplaced &&
-      `It goes live as soon as it answers. The current version is kept until ${copyStaysUntil(context.services)}.`;
+      `It goes live as soon as it answers. What it replaces is kept until ${copyStaysUntil(context.services)}.`;
     const what = `Restores ${describeSubject(site, wanted)} as it was on ${describeMoment(moment, now)}${isReplaced ? "" : ", as a preview"}.`;
     const change = { field: isReplaced ? "content" : "beside it", have: "as it is", want: nameBackup(wanted, moment) };
     return {
@@ -122,7 +147,8 @@ export const siteRestore = playbook({
       explanation: [describeSource(ranges, moment, isReplaced)],
       ...(isReplaced && {
         risk: riskOfLoss("replaces", copyDays.beforeReplacement),
-        impact: "The live site loses what was written since then.",
+        impact: describeSwitchImpact(part),
+        losses: listLosses(site.name, part, moment.at),
       }),
       input: { ...toStoredInput(wanted), time: formatMoment(moment) },
       changes: siteChanges(cluster, site.name, change),
@@ -157,7 +183,18 @@ async function restore(
 
   try {
     const hasDatabase = await fillCopy(run, cluster, copy, wanted, nodes);
+    const asked = choosePart(wanted);
+    // A site that had no tables then keeps those that it has.
+    const part = { ...asked, database: hasDatabase && asked.database };
+    if (isEmptyPart(part))
+      return {
+        ok: false,
+        verdict: `${site.name} had no tables then, so nothing was restored`,
+        next: [{ command: `/backup status ${wanted.cluster}`, label: "Show the restore points" }],
+      };
     return await replaceSite(run, cluster, site, {
+      part,
+      since: moment.at,
       archive: hasDatabase ? { source: `${copy.name}.sql.gz`, isCopy: true, choice: {} } : null,
       ...(hasFiles(wanted) && { files: copy.name }),
       name: `the ${nameBackup(wanted, moment)}`,
@@ -218,35 +255,27 @@ const findRange = (ranges: readonly BackupRange[], source: BackupSource): Backup
 
 /** `table wp_posts of 2026-12-21 18:00:00 +01:00` */
 function nameBackup(wanted: Input, moment: Moment): string {
-  const subject = isWhole(wanted) ? "backup" : listSelection(wanted).join(" and ");
+  const subject = isWhole(wanted) ? "backup" : describePart(choosePart(wanted)).replace(/^the /, "");
   return `${subject} of ${formatMoment(moment)}`;
 }
 
 /** The command that repeats this restore. */
-function formatCommand({ cluster, site, time, mode, table, folder }: Input): string {
+function formatCommand({ cluster, site, time, mode, table, folder, only }: Input): string {
   const words = [`/site restore ${cluster} ${site} ${time}`];
   if (mode !== undefined) words.push(mode);
   if (table !== undefined) words.push(`table=${table}`);
   if (folder !== undefined) words.push(`folder=${JSON.stringify(folder)}`);
+  if (only !== undefined) words.push(`only=${only}`);
   return words.join(" ");
-}
-
-function listSelection({ table, folder }: Input): readonly string[] {
-  const selection: string[] = [];
-  if (table !== undefined) selection.push(`table ${table}`);
-  if (folder !== undefined) selection.push(`folder ${folder}`);
-  return selection;
 }
 
 /** `shop`, or `the table wp_posts of shop` */
 function describeSubject({ name }: HostedSite, wanted: Input): string {
-  if (isWhole(wanted)) return name;
-  const selection = listSelection(wanted).map((item) => `the ${item}`);
-  return `${joinWithAnd(selection)} of ${name}`;
+  return isWhole(wanted) ? name : `${describePart(choosePart(wanted))} of ${name}`;
 }
 
 function describeUnchanged({ source }: HostedSite, wanted: Input): string {
-  if (!isWhole(wanted)) return " Everything else keeps its current state.";
+  if (!isWhole(wanted)) return ` ${describeRest(choosePart(wanted))}`;
   return source === undefined ? "" : " This covers its database and shared folders; its code stays.";
 }
 

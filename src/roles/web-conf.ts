@@ -29,7 +29,7 @@ import { describeApachePages, renderApacheUpstreams } from "../features/hosting/
 import { singleSiteSocket, siteSocket } from "../features/hosting/sites/desired/php-fpm.ts";
 import {
   expiredPreviewDirectives,
-  versionDatabase,
+  passDatabase,
   versionLocations,
   versionMaps,
   versionRoot,
@@ -111,7 +111,7 @@ const forBalancers = `    listen 80;\n    listen 443 ssl;\n    listen ${lastReso
 function siteServer({ domains, head, root, socket, rules, apache, ...more }: Server): string {
   const { stored = [], uploads = [], mark = null, versioned } = more;
   const isHosted = versioned !== undefined;
-  const directives = (isHosted ? versionDatabase : "") + requireWorker;
+  const directives = (isHosted ? passDatabase : "") + requireWorker;
   const php = socket === null ? null : { socket, directives, isHosted };
   const beforeFileTests = rules === undefined ? (mark === null ? "" : '    set $pages "";\n') : skipFileTests(mark);
   const pages = apache === undefined ? describePages(php, uploads) : describeApachePages(apache, php, uploads);

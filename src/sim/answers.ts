@@ -177,7 +177,6 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
       (url) => requestPages(simulated, visitor, { url, times: 1 })[0]?.status ?? 0,
     );
   },
-  "compiled code": () => 120,
   "open work": () => [],
   "position reached": () => true,
   "database canary": (simulated) => {

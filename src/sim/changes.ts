@@ -12,7 +12,7 @@ import type { Difference } from "../core/cluster/target.ts";
 import { handedOverMail } from "../features/hosting/mail/ops/mail.ts";
 import { removedSite } from "../features/hosting/sites/ops/site-copy.ts";
 import { currentReleaseFile } from "../features/hosting/sites/ops/site-release.ts";
-import { servedVersion } from "../features/hosting/sites/ops/site-version.ts";
+import { createdVersion, switchedVersion } from "../features/hosting/sites/ops/site-version.ts";
 import { stateName, type NodeState } from "./cluster-state.ts";
 
 /** What a node remembers of its changes, beside their results. */
@@ -39,7 +39,7 @@ export function readState(states: NodeState, { operation, key, want }: DesiredIt
     return readFirewall(states) === undefined ? want : { running: rules, saved: rules };
   }
   if (operation.name === "pacemaker obstacles" && states.has(stateName(standby.name, key))) return undefined;
-  if (operation.name === removedSite.name && listContentStates(key).some((name) => states.has(name))) return undefined;
+  if (operation.name === removedSite.name && listContentStates(states, key).length > 0) return undefined;
   const have = states.get(stateName(operation.name, key));
   if (have === undefined && (operation.name === drainBan.name || operation.name === drainMaintenance.name))
     return { ...want, node: null, until: null };
@@ -59,7 +59,7 @@ export function applyDifference(states: NodeState, { item: { operation, key, wan
   if (operation.name === file.name && key === "/root/.ssh/authorized_keys")
     states.set(stateName(teamKeys.name, "rootKeys"), { keys: findTeamKeys(reveal(File.parse(want).content)) });
   if (operation.name === savedFiles.name) saveOrRestore(states, history, want as SavedFiles);
-  if (operation.name === removedSite.name) for (const name of listContentStates(key)) states.delete(name);
+  if (operation.name === removedSite.name) for (const name of listContentStates(states, key)) states.delete(name);
   if (operation.name === handedOverMail.name) stopMailUnits(states);
   if (operation.name === unit.name && key === "nonet-mail.socket")
     states.delete(stateName(handedOverMail.name, "queue"));
@@ -74,10 +74,11 @@ function stopMailUnits(states: NodeState): void {
 }
 
 /** What visitors get of a site. It is removed with the site, so that the next one of its name is empty. */
-const listContentStates = (site: string): string[] => [
-  stateName(servedVersion.name, site),
-  stateName(file.name, currentReleaseFile({ name: site })),
-];
+function listContentStates(states: NodeState, site: string): string[] {
+  const ofVersions = [createdVersion, switchedVersion].map(({ name }) => stateName(name, `${site} `));
+  const release = stateName(file.name, currentReleaseFile({ name: site }));
+  return [...states.keys()].filter((name) => name === release || ofVersions.some((start) => name.startsWith(start)));
+}
 
 const firewallName = stateName(firewall.name, "iptables");
 const readFirewall = (states: NodeState) => states.get(firewallName) as Firewall | undefined;

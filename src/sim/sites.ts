@@ -12,7 +12,14 @@ import type { SiteReleases } from "../features/hosting/sites/ops/facts/site-rele
 import type { SiteTaskResult } from "../features/hosting/sites/ops/site-task.ts";
 import { isFurtherDump } from "../features/hosting/sites/ops/further-dumps.ts";
 import { currentReleaseFile } from "../features/hosting/sites/ops/site-release.ts";
-import { SiteVersion, type SiteVersions } from "../features/hosting/sites/ops/site-version.ts";
+import {
+  createdVersion,
+  deletedVersion,
+  SiteVersion,
+  switchedVersion,
+  type SitePart,
+  type SiteVersions,
+} from "../features/hosting/sites/ops/site-version.ts";
 import { statesOf, textOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
 
 /** What a branch or tag must be called for its pages to fail: at once, or only for visitors. */
@@ -53,37 +60,43 @@ export function copiesOf(simulated: SimulatedCluster, site: string): string[] {
   return [...new Set([...files, ...packed])].toSorted((a, b) => b.localeCompare(a));
 }
 
-/** Versions of a site. */
+const listSwitches = (simulated: SimulatedCluster, site: string): SiteVersion[] =>
+  statesOfSite(simulated, site, switchedVersion.name).map(({ kept }) => SiteVersion.parse(kept));
+
+/** Versions of a site, without the parts that have gone live. */
 export function versionsOf(simulated: SimulatedCluster, site: string): SiteVersions {
-  const find = (operation: string) =>
-    statesOfSite(simulated, site, operation).map(({ version }) => SiteVersion.parse(version));
-  const [served = null] = find("served version");
-  const prepared = new Map(find("prepared version").map((version) => [version.name, version]));
-  // What was there before the first import has a name since then.
-  const first = statesOfSite(simulated, site, "served version")[0]?.["before"];
-  if (typeof first === "string" && !prepared.has(first)) prepared.set(first, { name: first, database: "0" });
-  return { served, kept: [...prepared.values()].toSorted((a, b) => a.name.localeCompare(b.name)) };
+  const switches = listSwitches(simulated, site);
+  const created = statesOfSite(simulated, site, createdVersion.name).map(({ version }) => SiteVersion.parse(version));
+  const deleted = new Set(statesOfSite(simulated, site, deletedVersion.name).map(({ name }) => name));
+  const versions = [...created, ...switches]
+    .filter(({ name }) => !deleted.has(name))
+    .map((version) => {
+      const taken = switches.filter(({ source }) => source === version.name).map(({ part }) => part);
+      const rest = (kind: keyof SitePart) => (taken.some((part) => part[kind] !== false) ? false : version.part[kind]);
+      return { ...version, part: { database: rest("database"), files: rest("files") } };
+    })
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+  const lastName =
+    [...created, ...switches]
+      .map(({ name }) => name)
+      .toSorted()
+      .at(-1) ?? "";
+  return { liveDatabase: siteDatabase({ name: site }), versions, unfinished: [], lastName, isSetUp: true };
 }
 
 /** Databases of a site besides its original one. Simulated sites create none themselves. */
-export function listDatabases(simulated: SimulatedCluster, site: string): string[] {
-  const numbers = new Set(versionsOf(simulated, site).kept.map(({ database }) => database));
-  return [...numbers].filter((number) => number !== "0").map((number) => `${siteDatabase({ name: site })}_${number}`);
-}
+export const listDatabases = (simulated: SimulatedCluster, site: string): string[] =>
+  versionsOf(simulated, site).versions.map(({ database }) => database);
 
 /** What a live site has on the storage. Nobody uploads files to a simulated one. */
 export function readStoredContent(simulated: SimulatedCluster, site: string): StoredContent {
-  // Web servers take part in every switch, and it is they that remove a site.
-  const served = statesOfRole(simulated, "web", "served version").find((state) => state["site"] === site);
-  const versions = served === undefined ? [] : [SiteVersion.parse(served["version"])];
-  return { hasRelease: releasesOf(simulated, site).current !== null, hasFiles: versions.length > 0, versions };
+  const hasImport = listSwitches(simulated, site).length > 0;
+  return { hasRelease: releasesOf(simulated, site).current !== null, hasFiles: hasImport, hasImport, databases: [] };
 }
 
-/** Databases of a live site that have tables: those that an import has loaded. */
+/** Databases of a live site that have tables: its own, once an import has brought some. */
 export const listFilledDatabases = (simulated: SimulatedCluster, site: string): string[] =>
-  readStoredContent(simulated, site).versions.flatMap(({ database }) =>
-    database === "0" ? [] : `${siteDatabase({ name: site })}_${database}`,
-  );
+  listSwitches(simulated, site).some(({ part }) => part.database !== false) ? [siteDatabase({ name: site })] : [];
 
 const productRule = { file: ".htaccess", line: 2, text: "RewriteRule ^product/([0-9]+)$ product.php?id=$1" };
 
@@ -97,11 +110,15 @@ export function readArchive({ source, choice }: Pick<ArchiveRequest, "source" | 
   const sites = { what: "site", paths: ["a.example/httpdocs", "b.example/httpdocs"] };
   const dumps = { what: "database", paths: ["mysql/a.sql", "mysql/b.sql"] };
   const found = {
-    site: source.endsWith(".sql.gz")
-      ? null
-      : { path: choice.site ?? "site", app: "wordpress", files: 3072, bytes: 1000 },
-    database: { path: choice.database ?? "database.sql", name: "old", tables: 14, rows: { posts: 212 } },
-    account: countEntries(source),
+    site:
+      source.endsWith(".sql.gz") || choice.only === "database"
+        ? null
+        : { path: choice.site ?? "site", app: "wordpress", files: 3072, bytes: 1000 },
+    database:
+      choice.only === "files"
+        ? null
+        : { path: choice.database ?? "database.sql", name: "old", tables: 14, rows: { posts: 212 } },
+    account: choice.only === undefined ? countEntries(source) : null,
     choices: [
       ...(source.includes("account") && choice.site === undefined ? [sites] : []),
       ...(source.includes("two") && choice.database === undefined ? [dumps] : []),

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Secret } from "../core/util/secret.ts";
 import {
+  siteCopyPassword,
   sitePassword,
   sitePushSecret,
   siteSecret,
@@ -49,7 +50,7 @@ export const listSiteSecrets = ({ siteKey, ...secrets }: StoredSecrets, sites: r
   siteKey === undefined
     ? []
     : sites.flatMap((site) =>
-        [sitePassword, siteSecret, sitePushSecret, previousSiteSecret].flatMap(
+        [sitePassword, siteCopyPassword, siteSecret, sitePushSecret, previousSiteSecret].flatMap(
           (make) => make({ ...secrets, siteKey }, site) ?? [],
         ),
       );

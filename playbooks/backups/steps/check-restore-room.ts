@@ -6,7 +6,7 @@ import { queryNode, slowQueryTimeouts } from "../../../src/cluster/observation/q
 import { listRestoreNeeds, listRoomFacts, toRoomReading, type RestoreScope } from "../../../src/cluster/health/room.ts";
 
 /**
- * Checks that the databases, the storage and the web servers have room for the restored data beside the current data. A node
+ * Checks that the databases, the storage and the web servers have room for a restored or copied site beside the current data. A node
  * that does not answer stops no restore.
  * @throws OpsError `no_room`
  */
@@ -26,7 +26,7 @@ export async function checkRestoreRoom(context: PlanContext, cluster: Cluster, s
   throw new OpsError({
     code: "no_room",
     node: node.name,
-    message: `Not enough disk space for the restore: ${formatSize(need)} required, ${formatSize(free)} free.`,
+    message: `Not enough disk space for a further version of ${scope.site}: ${formatSize(need)} required, ${formatSize(free)} free.`,
     state: "Nothing was changed.",
     hint: `Enlarge it with /cluster scale ${cluster.blueprint.name} ${node.role} ${node.role === "nfs" ? "SIZE" : "PLAN"}, then run the command again.`,
   });

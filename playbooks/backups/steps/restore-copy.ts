@@ -16,11 +16,11 @@ import { restoredTables } from "../../../src/features/backups/ops/facts/restored
 import { currentDataDump, receiveDump } from "../../../src/features/backups/ops/received-dump.ts";
 import { removedCopy } from "../../../src/features/hosting/sites/ops/removed-copy.ts";
 import { siteDatabaseAt, restoredFiles } from "../../../src/features/backups/ops/restored-files.ts";
-import { versionLink } from "../../../src/features/hosting/sites/ops/site-version.ts";
+import { liveLink } from "../../../src/features/hosting/sites/ops/live-folder.ts";
 import { toStepOutcome, type ChangeSentences } from "../../steps/converge-step.ts";
 import { requireExactDump } from "../../sites/steps/require-exact-dump.ts";
 import { packCopy } from "../../sites/steps/site-copies.ts";
-import { filesOnStorage } from "../../sites/steps/site-versions.ts";
+import { filesOnStorage } from "../../sites/steps/change-storage.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { runBackupJob } from "../../steps/backups/back-up-now.ts";
 import { explainRestoreFailure, lacksRestorePoint } from "./restore-failure.ts";
@@ -93,7 +93,7 @@ export function removeCopy(
 /** Restores files from the backups to the storage node. */
 export function restoreFiles(run: Run, cluster: Cluster, copy: RestoredCopy): Promise<void> {
   const { site, name, moment, folder, storage } = copy;
-  const wanted = { site: site.name, link: versionLink(site), moment, name, restored: true };
+  const wanted = { site: site.name, link: liveLink(site), moment, name, restored: true };
   const item = desiredItem(restoredFiles, { ...wanted, ...(folder !== undefined && { folder }) });
   const step = { name: "restore files", title: `Restore ${folder ?? "the files"}` };
   const sentences = { changed: `Restored the files into ${name}.`, unchanged: `${name} already had the files.` };

@@ -85,9 +85,7 @@ async function collectReports(context: PlanContext, cluster: Cluster, nodes: Res
 }
 
 async function readLiveDatabase(context: PlanContext, cluster: Cluster, web: Node, site: HostedSite): Promise<string> {
-  const versions = await readFact(context, cluster, web, siteVersions(site), readMs);
-  const version = versions?.served?.database ?? "0";
-  return version === "0" ? siteDatabase(site) : `${siteDatabase(site)}_${version}`;
+  return (await readFact(context, cluster, web, siteVersions(site), readMs)).liveDatabase;
 }
 
 /**

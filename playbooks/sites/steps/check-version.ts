@@ -2,11 +2,14 @@ import { listInService, type Cluster, type Node } from "../../../src/core/cluste
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
+import type { SiteAnswer } from "../../../src/features/hosting/sites/ops/facts/site-answer.ts";
 import { unlessUnreachable } from "../../steps/web/ask-web-server.ts";
 import { describeAnswer, isWell, requestPage } from "../../steps/web/visit-site.ts";
 
 /** Paths of installers. They must not go live: the first visitor would own the site. */
 const installer = /\/(?:install|installation|setup)(?:\.php|\/|$)/;
+
+export const leadsToInstaller = ({ location = "" }: SiteAnswer): boolean => installer.test(location);
 
 /** Origin of a version: an imported archive, the backups, or the live site. */
 export type VersionOrigin = "archive" | "backup" | "live site";
@@ -65,8 +68,7 @@ export async function checkVersion(
       if (!reply.known) return { sentence: reply.why };
 
       const answer = reply.value;
-      const location = answer.location ?? "";
-      if (hasData && installer.test(location)) throw notInstalledError(web, location, wording);
+      if (hasData && leadsToInstaller(answer)) throw notInstalledError(web, answer.location ?? "", wording);
       if (isWell(answer)) return { sentence: `${site.check} ${describeAnswer(answer)}.` };
 
       throw new OpsError({

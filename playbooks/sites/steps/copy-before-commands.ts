@@ -10,10 +10,10 @@ import { copyDays, riskOfLoss } from "../../../src/core/run/risk-of-loss.ts";
 import { dayMs } from "../../../src/core/util/time-units.ts";
 import { copyPath } from "../../../src/features/hosting/sites/ops/site-copy.ts";
 import { copiedFiles } from "../../../src/features/hosting/sites/ops/site-files-copy.ts";
-import { versionLink } from "../../../src/features/hosting/sites/ops/site-version.ts";
+import { liveLink } from "../../../src/features/hosting/sites/ops/live-folder.ts";
 import { describeFurtherDumps, type SiteDatabases } from "./further-databases.ts";
 import { packWithAllDatabases } from "./site-copies.ts";
-import { changeStorage } from "./site-versions.ts";
+import { changeStorage } from "./change-storage.ts";
 import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 /** Timestamp in the names of releases and copies, in UTC: `2026-12-21-083112`. */
@@ -112,7 +112,7 @@ async function copySite(run: Run, cluster: Cluster, web: Node, site: HostedSite,
   const step = { name: "copy database", title: `Copy the database of ${site.name}`, path };
   const databases = await packWithAllDatabases(run, cluster, web, site, step);
 
-  const wanted = { site: site.name, link: versionLink(site), name: `before-${time}`, copied: true };
+  const wanted = { site: site.name, link: liveLink(site), name: `before-${time}`, copied: true };
   await changeStorage(run, cluster, web, site, {
     name: "copy files",
     title: `Copy the files of ${site.name}`,

@@ -44,8 +44,9 @@ export async function describeWrittenFiles(
   cluster: Cluster,
   site: HostedSite,
   time: number,
+  folder?: string,
 ): Promise<string> {
-  const { count, isPartial } = (await askWebServer(context, cluster, siteFilesSince(site, time / 1000))).value;
+  const { count, isPartial } = (await askWebServer(context, cluster, siteFilesSince(site, time / 1000, folder))).value;
   if (!isPartial)
     return count === 0 ? "" : ` It lacks ${pluralize(count, "file")} that the live site has written since.`;
 

@@ -1,12 +1,16 @@
 import { readNode } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { siteDatabase, type HostedSite } from "../../../src/core/settings/hosted-site.ts";
+import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { siteDatabases } from "../../../src/features/hosting/sites/ops/facts/site-databases.ts";
 import { formatDumpPattern, nameFurtherDump } from "../../../src/features/hosting/sites/ops/further-dumps.ts";
-import { siteVersions } from "../../../src/features/hosting/sites/ops/site-version.ts";
+import {
+  isVersionDatabase,
+  siteVersions,
+  type SiteVersions,
+} from "../../../src/features/hosting/sites/ops/site-version.ts";
 import { askWebServer } from "../../steps/web/ask-web-server.ts";
 import { requireExactDump } from "./require-exact-dump.ts";
 
@@ -20,19 +24,15 @@ export interface SiteDatabases {
   readonly further: readonly string[];
 }
 
-/** Sorts the databases of a site by whether the folder of a version names them. */
+/** Sorts the databases of a site by whether Nonet has made them. */
 function classifyDatabases(
   site: Pick<HostedSite, "name">,
   databases: readonly string[],
-  versions: readonly { readonly database: string }[],
+  { liveDatabase, versions }: SiteVersions,
 ): SiteDatabases {
-  const named = new Set(versions.map(({ database }) => `${siteDatabase(site)}_${database}`));
-  // The number 0 stands for the original database, so one that ends with it is the site's own.
-  named.delete(`${siteDatabase(site)}_0`);
-  return {
-    ofVersions: databases.filter((name) => named.has(name)),
-    further: databases.filter((name) => !named.has(name)),
-  };
+  const named = new Set([liveDatabase, ...versions.map(({ database }) => database)]);
+  const isOfVersion = (name: string) => named.has(name) || isVersionDatabase(site, name);
+  return { ofVersions: databases.filter(isOfVersion), further: databases.filter((name) => !isOfVersion(name)) };
 }
 
 /** The names without that of the cluster's own `site`, which `nonet.yaml` may call like a database of a hosted site. */
@@ -50,7 +50,7 @@ export async function readSiteDatabases(
   site: VersionedSite,
 ): Promise<SiteDatabases> {
   const [versions, names] = await readNode(context, cluster, web, [siteVersions(site), siteDatabases(site.name)]);
-  const databases = classifyDatabases(site, omitClusterDatabase(cluster, names), versions.kept);
+  const databases = classifyDatabases(site, omitClusterDatabase(cluster, names), versions);
   if (databases.further.length > 0) await requireExactDump(context, cluster, web);
   return databases;
 }

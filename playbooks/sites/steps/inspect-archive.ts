@@ -95,7 +95,7 @@ const outdatedError = ({ blueprint: { name } }: Cluster, web: Node): OpsError =>
 
 /** `pages from homedir/public_html, database from mysql/web12.sql: 14 tables, 212 posts (now 198)`. */
 export function describeArchive(
-  { site, database, leftOut, account, notes, domain, now }: ArchiveInspection,
+  { site, database, account, notes, domain, now }: ArchiveInspection,
   domains: readonly string[],
   /** Domain to replace in the data. */
   formerDomain?: string,
@@ -110,7 +110,7 @@ export function describeArchive(
     `${contents.join(", ")}.`,
     site === null && (hasFilesCopy ? "The files are restored from the same copy." : "The files stay."),
     site !== null && database === null && "The database stays.",
-    account ? describeEntries(account) : describeWithoutAccount(leftOut, site !== null),
+    account ? describeEntries(account) : "",
     describeDomainChange(domain, domains, formerDomain),
     ...notes,
   );
@@ -139,13 +139,4 @@ function describeDomainChange(domain: string | null, domains: readonly string[],
   const [current = ""] = domains;
   if (domain === formerDomain) return `Replaces ${domain} with ${current} in its data.`;
   return `Its data refers to ${domain}, not ${current}: links and the login lead there unless you add address=${domain}.`;
-}
-
-/** Programs of an earlier version name only the dumps that they leave out. */
-function describeWithoutAccount(dumps: ArchiveInspection["leftOut"], hasFiles: boolean): string {
-  const left = dumps.slice(0, 5).map(({ path, why }) => `${path}, which ${why}`);
-  return joinSentences(
-    left.length > 0 && `Left out: ${left.join("; ")}.`,
-    hasFiles && "Other files may be left out too: run /cluster build first to have the plan list them.",
-  );
 }

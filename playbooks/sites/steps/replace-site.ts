@@ -1,35 +1,29 @@
 import { z } from "zod";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
-import { siteDatabase, type HostedSite } from "../../../src/core/settings/hosted-site.ts";
-import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import { versionDatabase, type HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import type { HelpfulResult, Run } from "../../../src/core/run/playbook.ts";
+import { copyDays } from "../../../src/core/run/risk-of-loss.ts";
 import { completeSite } from "../../../src/core/settings/site-app.ts";
-import { siteDisk, siteFiles, locateSiteProgram } from "../../../src/features/hosting/sites/ops/site-folders.ts";
-import {
-  forgottenVersion,
-  versionFolder,
-  type SiteVersion,
-} from "../../../src/features/hosting/sites/ops/site-version.ts";
+import type { SitePart, SiteVersion } from "../../../src/features/hosting/sites/ops/site-version.ts";
 import type { SiteTaskResult } from "../../../src/features/hosting/sites/ops/site-task.ts";
-import { askRelease } from "./ask-release.ts";
-import { findFilesCopy } from "./copy-before-commands.ts";
+import type { FileSource } from "../../../src/features/hosting/sites/ops/staged-files.ts";
 import { checkHtaccess } from "./check-htaccess.ts";
 import { checkVersion, type VersionOrigin } from "./check-version.ts";
-import { convergeStep, type StepLabel } from "../../steps/converge-step.ts";
-import { joinLines } from "../../steps/join-text.ts";
 import { findNode } from "../../steps/load-cluster.ts";
 import { inspectArchive, type Archive } from "./inspect-archive.ts";
-import { isDatabaseLost } from "./lost-database.ts";
-import { runInSite } from "./run-in-site.ts";
-import { toQueryCommand } from "../../../src/features/hosting/sites/ops/site-query.ts";
-import { nameVersion, prepareFiles, type NewVersion } from "./site-versions.ts";
+import { deleteVersion, findExpiry, nameVersion } from "./site-versions.ts";
 import { offerPreview, serveVersion } from "./serve-version.ts";
+import { stageVersion, type Staging } from "./stage-version.ts";
 
+/** The new content of a site. What neither the archive nor the copy has comes from the live site. */
 export interface Replacement {
-  /** `null` if only files are replaced, from a copy. */
   readonly archive: Archive | null;
-  /** Name of the copy with the files, if it does not belong to the archive. */
-  readonly files?: string;
+  /** Name of the copy with the files. */
+  readonly files?: string | undefined;
+  /** What can go live; by default, what the archive and the copy have. */
+  readonly part?: SitePart;
+  /** The content lacks the writes from this time on, in milliseconds since 1970. Left out, it comes from elsewhere. */
+  readonly since?: number | undefined;
   /** Name in messages: `old.zip`. */
   readonly name: string;
   /** By default, an archive. Failures give the advice that fits it. */
@@ -38,10 +32,6 @@ export interface Replacement {
   readonly done?: string;
   /** Whether it stays a preview next to the live site, for those who have its link. */
   readonly isPreview: boolean;
-  /** New version, if it had to be named before the archive was made. */
-  readonly next?: NewVersion;
-  /** Without an archive: whether it gets an empty database, and not that of the live site. */
-  readonly hasOwnDatabase?: boolean;
   /** Whether the site is new, so that there is nothing to go back to. */
   readonly isNew?: boolean;
   /** Called when the version has passed its test. If it throws, the version is deleted, and the live site stays. */
@@ -69,35 +59,38 @@ const ArchiveSummary = z.object({
 });
 type ArchiveSummary = z.infer<typeof ArchiveSummary>;
 
-/**
- * Imports an archive: stages a new version next to the live site, tests it, and switches. Wherever it is interrupted,
- * visitors get either the old site or the new one, each with its own database.
- */
+/** Stages a new version next to the live site, tests it, and makes it live or offers it as a preview. */
 export async function replaceSite(
   run: Run,
   cluster: Cluster,
   site: HostedSite,
   wanted: Replacement,
 ): Promise<HelpfulResult> {
-  const { archive, name, command, origin = "archive", done = `Imported ${name} into ${site.name}` } = wanted;
-  const next = wanted.next ?? (await nameVersion(run, cluster, site));
+  const {
+    archive,
+    name,
+    command,
+    formerDomain,
+    origin = "archive",
+    done = `Imported ${name} into ${site.name}`,
+  } = wanted;
+  const next = await nameVersion(run, cluster, site);
   const web = findNode(cluster, next.web);
 
-  const contents = archive === null ? noArchive : await summarizeArchive(run, cluster, web, site, archive, name);
-  if (contents.choices.length > 0) return askForChoice(contents.choices, name, command);
+  const contents = archive === null ? null : await summarizeArchive(run, cluster, web, site, archive, name);
+  if (contents !== null && contents.choices.length > 0) return askForChoice(contents.choices, name, command);
 
-  const hasOwnDatabase = contents.hasDatabase || wanted.hasOwnDatabase === true;
-  const liveDatabase = next.served?.database ?? "0";
-  const version = { name: next.name, database: hasOwnDatabase ? next.name : liveDatabase };
-  const copy = wanted.files ?? (archive?.isCopy === true ? findFilesCopy(archive.source) : undefined);
-  const staging = { run, cluster, web, site, version, next, contents, copy, formerDomain: wanted.formerDomain };
-
+  const files = chooseFileSource(site, contents, wanted.files);
+  const version: SiteVersion = {
+    name: next.name,
+    database: versionDatabase(site, next.name),
+    part: wanted.part ?? { database: contents?.hasDatabase === true, files: files.kind !== "live" },
+    since: wanted.since ?? null,
+    until: findExpiry(next, copyDays.beforeReplacement),
+  };
+  const staging = { run, cluster, web, site, version, next, archive: contents, files, formerDomain };
   const staged = await stageAndTest(staging, origin, wanted.beforeSwitch);
-  if (!staged.ok) {
-    await deleteVersion(staging);
-    const verdict = `Could not ${verbs[origin]} ${name}; ${site.name} is unchanged`;
-    return { ok: false, verdict, text: staged.output, next: [{ command, label: "Try again" }] };
-  }
+  if (!staged.ok) return reportStagingFailure(site, staged, { name, origin, command });
 
   const ready = {
     site,
@@ -109,11 +102,29 @@ export async function replaceSite(
   };
   const result = wanted.isPreview
     ? offerPreview(cluster, ready, name, next.key)
-    : await serveVersion(run, cluster, web, { ...ready, next });
+    : await serveVersion(run, cluster, ready);
 
-  if (contents.domain === null || wanted.formerDomain !== undefined) return result;
+  if (contents === null || contents.domain === null || formerDomain !== undefined) return result;
   return offerNewAddress(result, contents.domain, site.domains[0] ?? "", command, origin);
 }
+
+function chooseFileSource(site: HostedSite, contents: ArchiveSummary | null, copy: string | undefined): FileSource {
+  if (copy !== undefined) return { kind: "copy", name: copy };
+  if (contents?.hasFiles !== true) return { kind: "live" };
+  if (site.source !== undefined) return { kind: "folders", folders: completeSite(site).shared };
+  return { kind: contents.isPart ? "addition" : "archive" };
+}
+
+export const reportStagingFailure = (
+  site: HostedSite,
+  { output }: SiteTaskResult,
+  { name, origin, command }: Required<Pick<Replacement, "name" | "origin" | "command">>,
+): HelpfulResult => ({
+  ok: false,
+  verdict: `Could not ${verbs[origin]} ${name}; ${site.name} is unchanged`,
+  text: output,
+  next: [{ command, label: "Try again" }],
+});
 
 /** Offers to replace the old domain in the data of a moved site, whose links still lead there. */
 function offerNewAddress(
@@ -123,8 +134,6 @@ function offerNewAddress(
   command: string,
   origin: VersionOrigin,
 ): HelpfulResult {
-  // `/site copy` takes no address.
-  if (origin === "live site") return result;
   const rename = { command: `${command} address=${from}`, label: `Replace ${from} in its data`.slice(0, 75) };
   return {
     ...result,
@@ -132,16 +141,6 @@ function offerNewAddress(
     next: [rename, ...(result.next ?? [])],
   };
 }
-
-/** Stand-in for the summary if there is no archive, only a copy of files. */
-const noArchive: ArchiveSummary = {
-  hasFiles: false,
-  isPart: false,
-  hasDatabase: false,
-  prefix: null,
-  domain: null,
-  choices: [],
-};
 
 const summarizeArchive = (run: Run, cluster: Cluster, web: Node, site: HostedSite, archive: Archive, name: string) =>
   run.step({ name: "look", title: `Inspect ${name}`, value: ArchiveSummary }, async (context) => {
@@ -176,121 +175,25 @@ function askForChoice(choices: ArchiveSummary["choices"], name: string, command:
   };
 }
 
-/** Version that is being staged. */
-interface Staging {
-  readonly run: Run;
-  readonly cluster: Cluster;
-  readonly web: Node;
-  readonly site: HostedSite;
-  readonly version: SiteVersion;
-  readonly next: NewVersion;
-  readonly contents: ArchiveSummary;
-  /** Name of the copy that the files come from, such as one made before commands ran. */
-  readonly copy: string | undefined;
-  readonly formerDomain: string | undefined;
-}
-
-async function stageAndTest(
+/** Stages a version and requests its check page. One that fails is deleted. */
+export async function stageAndTest(
   staging: Staging,
   origin: VersionOrigin,
-  beforeSwitch: Replacement["beforeSwitch"],
+  beforeSwitch?: Replacement["beforeSwitch"],
 ): Promise<SiteTaskResult> {
-  const { run, cluster, web, site, next, contents } = staging;
+  const { run, cluster, web, site, version, next } = staging;
+  let isReady = false;
   try {
     const staged = await stageVersion(staging);
-    if (staged.ok && next.hasPages) {
+    if (!staged.ok) return staged;
+    if (next.hasPages) {
       if (site.server === "apache") await checkHtaccess(run, cluster, web, site, { preview: next.key });
-      await checkVersion(run, cluster, { site, key: next.key, hasData: contents.hasDatabase, origin });
+      await checkVersion(run, cluster, { site, key: next.key, hasData: staging.archive?.hasDatabase === true, origin });
     }
-    if (staged.ok) await beforeSwitch?.(staging.version);
+    await beforeSwitch?.(version);
+    isReady = true;
     return staged;
-  } catch (error) {
-    // A staged version could be repaired by SFTP before it goes live, but that is what previews are for.
-    await deleteVersion(staging);
-    throw error;
+  } finally {
+    if (!isReady) await deleteVersion(run, cluster, web, site, version.name);
   }
-}
-
-async function deleteVersion({ run, cluster, web, site, version }: Staging): Promise<void> {
-  const item = desiredItem(forgottenVersion, { site: site.name, version, forgotten: true });
-  await convergeStep(run, cluster, web, { name: "forget version", title: "Delete the version that failed" }, item);
-}
-
-/** Loads the database and puts the files on the storage, without visitors seeing either. */
-async function stageVersion(staging: Staging): Promise<SiteTaskResult> {
-  const { run, cluster, web, site, version, next, contents, copy } = staging;
-
-  let loaded = await loadData(staging, "");
-  if (!loaded.ok && isDatabaseLost(loaded.output)) loaded = await loadData(staging, "again ");
-  if (!loaded.ok) return loaded;
-
-  const isCopy = !contents.hasFiles || contents.isPart || site.source !== undefined;
-  const files = { site, version, key: next.key, isCopy, isStaged: contents.hasFiles };
-  await prepareFiles(run, cluster, web, { ...files, ...(copy !== undefined && { copy }) });
-
-  // Only existing files that get a new database may still name the old one.
-  if (!isCopy || !hasNewDatabase(version)) return loaded;
-  if (site.source !== undefined) return askRelease(run, cluster, web, { site, version, next }, loaded);
-
-  const adapted = await adaptSettings(staging);
-  return adapted.ok ? { ok: true, output: joinLines(loaded.output, adapted.output) } : adapted;
-}
-
-const hasNewDatabase = (version: SiteVersion): boolean => version.database === version.name;
-
-/** @param attempt begins the name of the step, which a second attempt must not share with the first */
-async function loadData(staging: Staging, attempt: string): Promise<SiteTaskResult> {
-  if (staging.contents !== noArchive) return loadArchive(staging, `${attempt}prepare`);
-  if (hasNewDatabase(staging.version)) return createDatabase(staging, `${attempt}create`);
-  return { ok: true, output: "" };
-}
-
-function loadArchive(staging: Staging, stepName: string): Promise<SiteTaskResult> {
-  const { site } = staging;
-  const inbox = `${siteFiles(site)}/import`;
-  // A site with a repository takes only the folders that its releases share.
-  const action = site.source === undefined ? ["prepare", inbox] : ["share", inbox, completeSite(site).shared.join(",")];
-
-  const step = { name: stepName, title: "Stage the new version" };
-  return runImporter(staging, step, [...action, ...listDatabaseArguments(staging)]);
-}
-
-/** Arguments for the importer: the database to load, then the old and new URL if the domain is replaced. */
-function listDatabaseArguments({ site, version, contents, formerDomain }: Staging): string[] {
-  if (!contents.hasDatabase) return [];
-
-  const database = `${siteDatabase(site)}_${version.name}`;
-  if (formerDomain === undefined) return [database];
-  return [database, `https://${formerDomain}`, `https://${site.domains[0] ?? ""}`];
-}
-
-function createDatabase(staging: Staging, stepName: string): Promise<SiteTaskResult> {
-  const { site, version } = staging;
-  const words = toQueryCommand(`CREATE DATABASE IF NOT EXISTS ${siteDatabase(site)}_${version.name}`);
-  return runStagingTask(staging, { name: stepName, title: "Create its database" }, words);
-}
-
-function adaptSettings(staging: Staging): Promise<SiteTaskResult> {
-  const { site, version, contents } = staging;
-  const folder = `${siteFiles(site)}/${versionFolder(version)}`;
-  const prefix = contents.prefix === null ? [] : [contents.prefix];
-
-  const step = { name: "adapt", title: "Point the settings at the new database" };
-  return runImporter(staging, step, ["adapt", folder, ...prefix]);
-}
-
-function runImporter(staging: Staging, step: StepLabel, args: readonly string[]): Promise<SiteTaskResult> {
-  const [domain = ""] = staging.site.domains;
-  const words = ["php", "-d", `nonet.domain=${domain}`, locateSiteProgram("import_site.php"), ...args];
-  return runStagingTask(staging, step, words);
-}
-
-function runStagingTask(
-  { run, cluster, web, site }: Staging,
-  step: StepLabel,
-  words: readonly string[],
-): Promise<SiteTaskResult> {
-  const folder = `${siteDisk(site)}/home`;
-  const task = { site: site.name, seconds: 4 * 3600, isWatched: true, folder, repeatable: true, words };
-  return runInSite(run, cluster, web, step, task);
 }

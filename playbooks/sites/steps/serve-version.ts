@@ -1,24 +1,29 @@
-import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+/** Makes a version live or offers it as a preview, and says on the card how to go on or back. */
+import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { SuggestedCommand } from "../../../src/core/command/action.ts";
-import { OpsError } from "../../../src/core/util/errors.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
-import type { HelpfulResult, Run, PlanContext } from "../../../src/core/run/playbook.ts";
-import { SiteVersion, siteVersions } from "../../../src/features/hosting/sites/ops/site-version.ts";
+import { completeSite } from "../../../src/core/settings/site-app.ts";
+import type { HelpfulResult, Run } from "../../../src/core/run/playbook.ts";
+import { sharedFiles } from "../../../src/features/hosting/sites/ops/site-folders.ts";
+import type { SitePart, SiteVersion } from "../../../src/features/hosting/sites/ops/site-version.ts";
 import { previewPath } from "../../../src/features/hosting/sites/desired/site-versions.ts";
 import { joinLines } from "../../steps/join-text.ts";
-import { askWebServer } from "../../steps/web/ask-web-server.ts";
-import { nameServer } from "./change-server.ts";
-import { formatImportCommand } from "./copy-before-commands.ts";
 import { findNode } from "../../steps/load-cluster.ts";
-import { copyStaysUntil } from "./site-copies.ts";
-import { nameVersion, prepareFiles, switchVersion, type NewVersion } from "./site-versions.ts";
 import { describeAnswer, isWell, visitSite } from "../../steps/web/visit-site.ts";
+import { nameServer } from "./change-server.ts";
+import { leadsToInstaller } from "./check-version.ts";
+import { formatImportCommand } from "./copy-before-commands.ts";
+import { runInSite } from "./run-in-site.ts";
+import { copyStaysUntil } from "./site-copies.ts";
+import { describePart, describeRest } from "./site-part.ts";
+import { deleteVersion, nameVersion } from "./site-versions.ts";
+import { switchVersion } from "./switch-version.ts";
 
 interface ReadyVersion {
   readonly site: HostedSite;
   readonly version: SiteVersion;
-  /** Holds the name of the previous version, for the undo button. */
-  readonly next: NewVersion;
+  /** What of it goes live; by default, all that it offers. */
+  readonly part?: SitePart;
   /** The verdict once it is live: `Imported old.zip into blog`. */
   readonly done: string;
   readonly text?: string;
@@ -28,40 +33,73 @@ interface ReadyVersion {
   readonly undoOptions?: string | undefined;
 }
 
-/** Switches to a version and visits the site from outside. */
+/** Makes a version live, and visits the site from outside. */
 export async function serveVersion(
   run: Run,
   cluster: Cluster,
-  web: Node,
-  { site, version, next, done, text = "", isNew = false, undoOptions }: ReadyVersion,
+  { site, version, part = version.part, done, text = "", isNew = false, undoOptions }: ReadyVersion,
 ): Promise<HelpfulResult> {
-  await switchVersion(run, cluster, web, { site, version, next });
+  const kept = await nameVersion(run, cluster, site, "kept");
+  const web = findNode(cluster, kept.web);
+  const notes = await switchVersion(run, cluster, { site, source: version.name, part, kept });
 
-  const { before, hasPages } = next;
-  const answer = hasPages ? await visitSite(run, cluster, site) : null;
-  const isFine = answer === null || isWell(answer);
-  const problem = isFine ? "" : `, but ${site.domains[0] ?? ""} ${describeAnswer(answer)}`;
+  const { shared } = completeSite(site);
+  // A release may share a folder that the version is too old to have.
+  if (site.source !== undefined && part.files === true && shared.length > 0) {
+    const task = { site: site.name, seconds: 120, folder: sharedFiles(site), words: ["mkdir", "-p", "--", ...shared] };
+    await runInSite(
+      run,
+      cluster,
+      web,
+      { name: "shared", title: "Check the shared folders" },
+      { ...task, repeatable: true },
+    );
+  }
+
+  const answer = kept.hasPages ? await visitSite(run, cluster, site) : null;
+  const isUninstalled = answer !== null && !isNew && leadsToInstaller(answer);
+  const isFine = answer === null || (isWell(answer) && !isUninstalled);
+  const problem = isFine
+    ? ""
+    : `, but ${site.domains[0] ?? ""} ${isUninstalled ? "redirects to its installer" : describeAnswer(answer)}`;
+
+  // What is left of it expires by itself if this fails.
+  if (part.database === version.part.database && part.files === version.part.files)
+    await deleteVersion(run, cluster, web, site, version.name).catch(() => undefined);
 
   const { name } = cluster.blueprint;
-  const command = [formatImportCommand(cluster, site, before), undoOptions].filter(Boolean).join(" ");
-  const undo = { command, label: "Undo", isOptional: isFine };
+  const command = [formatImportCommand(cluster, site, kept.name), undoOptions].filter(Boolean).join(" ");
   const suggestions: SuggestedCommand[] = [];
-  if (!hasPages) suggestions.push({ command: `/site deploy ${name} ${site.name}`, label: "Deploy its code" });
+  if (!kept.hasPages) suggestions.push({ command: `/site deploy ${name} ${site.name}`, label: "Deploy its code" });
   if (!isFine) suggestions.push({ command: `/site status ${name}`, label: "Check it again" });
-  if (!isNew) suggestions.push(undo);
+  if (!isNew) suggestions.push({ command, label: "Undo", isOptional: true });
 
-  const undoHint = `The previous state is kept as version ${before} until ${copyStaysUntil(run.services)}; ${undo.command} brings it back.`;
-  const details = joinLines(text, !isNew && undoHint);
+  const undoHint = `Version ${kept.name} keeps the previous state of ${describePart(part)} until ${copyStaysUntil(run.services)}; ${command} brings it back.`;
+  const details = joinLines(text, notes, !isNew && undoHint);
   return {
     ok: isFine,
     verdict: `${done}${problem}`,
     ...(details !== "" && { text: details }),
     next: suggestions,
-    data: { site: site.name, version: version.name, before },
+    data: { site: site.name, version: version.name, before: kept.name },
   };
 }
 
-/** Result with the link to a preview, and the command that makes it live. */
+/** Buttons that make a version live: all that it offers, and where that is database and files, also either alone. */
+export function listGoLiveCommands(
+  cluster: Cluster,
+  site: HostedSite,
+  { name, part }: SiteVersion,
+): SuggestedCommand[] {
+  const command = formatImportCommand(cluster, site, name);
+  const halves = part.database !== false && part.files !== false ? ["database", "files"] : [];
+  return [
+    { command, label: "Go live", isOptional: true },
+    ...halves.map((only) => ({ command: `${command} only=${only}`, label: `Only the ${only}`, isOptional: true })),
+  ];
+}
+
+/** Result with the link to a preview, and the commands that make it live. */
 export function offerPreview(
   cluster: Cluster,
   { site, version, text = "", undoOptions }: Pick<ReadyVersion, "site" | "version" | "text" | "undoOptions">,
@@ -70,7 +108,6 @@ export function offerPreview(
   key: string,
 ): HelpfulResult {
   const address = `https://${site.domains[0] ?? ""}${previewPath(key)}`;
-  const command = formatImportCommand(cluster, site, version.name);
   const live = undoOptions === undefined ? "is unchanged" : `keeps its content, with ${nameServer(site)}`;
   return {
     ok: true,
@@ -78,56 +115,12 @@ export function offerPreview(
     text: joinLines(
       text.trim(),
       `Open ${address} to see it. It sends no mail and reaches no other service until it goes live.`,
+      describeRest(version.part),
       undoOptions !== undefined &&
         `If you drop the preview, /site change ${cluster.blueprint.name} ${site.name} ${undoOptions} gives the site its former server.`,
     ),
-    next: [{ command, label: "Go live", isOptional: true }],
-    manualStep: `look at the preview. If it is right, make it live with ${command}`,
+    next: listGoLiveCommands(cluster, site, version),
+    manualStep: `look at the preview. If it is right, make it live with ${formatImportCommand(cluster, site, version.name)}`,
     data: { site: site.name, version: version.name, address },
   };
-}
-
-/** Finds a stored version of a site. @throws OpsError `unknown_version` */
-export async function findVersion(
-  context: PlanContext,
-  cluster: Cluster,
-  site: HostedSite,
-  wanted: string,
-): Promise<SiteVersion> {
-  const { value } = await askWebServer(context, cluster, siteVersions(site));
-  const found = value.kept.find(({ name }) => name === wanted);
-  if (found !== undefined) return found;
-  throw new OpsError({
-    code: "unknown_version",
-    message: `${site.name} has no version ${wanted}.`,
-    state: "Nothing was changed.",
-    hint: `It has ${value.kept.map(({ name }) => name).join(", ") || "none"}; inactive versions are kept for 30 days.`,
-  });
-}
-
-/** Switches to a stored version: an earlier one, or a preview. */
-export async function serveStoredVersion(
-  run: Run,
-  cluster: Cluster,
-  site: HostedSite,
-  wanted: string,
-  {
-    beforeSwitch,
-    undoOptions,
-  }: Pick<ReadyVersion, "undoOptions"> & { readonly beforeSwitch?: () => Promise<void> } = {},
-): Promise<HelpfulResult> {
-  const next = await nameVersion(run, cluster, site);
-  const step = { name: "version", title: `Find version ${wanted}`, value: SiteVersion };
-  const version = await run.step(step, async (context) => ({
-    sentence: `Version ${wanted} exists.`,
-    value: await findVersion(context, cluster, site, wanted),
-  }));
-
-  const web = findNode(cluster, next.web);
-  if (site.source !== undefined) {
-    await prepareFiles(run, cluster, web, { site, version, key: next.key, isCopy: false, isStaged: false });
-  }
-  await beforeSwitch?.();
-  const done = `Switched ${site.name} to version ${wanted}`;
-  return serveVersion(run, cluster, web, { site, version, next, done, undoOptions });
 }

@@ -5,6 +5,7 @@ import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { siteDatabase } from "../../../src/core/settings/hosted-site.ts";
 import { filledDatabases, storedContent } from "../../../src/features/hosting/sites/ops/facts/site-content.ts";
+import { isVersionDatabase } from "../../../src/features/hosting/sites/ops/site-version.ts";
 import { findActiveDatabase } from "../../db/steps/read-sessions.ts";
 import { findNode } from "../../steps/load-cluster.ts";
 import { askWebServer } from "../../steps/web/ask-web-server.ts";
@@ -32,14 +33,13 @@ export async function readContent(context: PlanContext, cluster: Cluster, site: 
   const active = findNode(cluster, await findActiveDatabase(context, cluster));
   const databases = omitClusterDatabase(cluster, await readFact(context, cluster, active, filledDatabases(site)));
 
-  // The database of a preview, or of an import that was interrupted, is not live.
-  const isLive = (database: string): boolean => {
-    const version = /^_(\d{14})$/.exec(database.slice(siteDatabase({ name: site }).length))?.[1];
-    return version === undefined || stored.versions.some((live) => live.database === version);
-  };
+  // The database of a version is not live. Nor is a numbered one that no live folder names.
+  const isNumbered = (database: string) => /^_\d{14}$/.test(database.slice(siteDatabase({ name: site }).length));
+  const isLive = (database: string): boolean =>
+    stored.databases.includes(database) || !(isNumbered(database) || isVersionDatabase({ name: site }, database));
   const has: Record<ContentKind, boolean> = {
     release: stored.hasRelease,
-    import: stored.versions.length > 0,
+    import: stored.hasImport,
     files: stored.hasFiles,
     tables: databases.some(isLive),
   };

@@ -90,7 +90,8 @@ export function listRestoreNeeds(
   readings: readonly RoomReading[],
   { site, countsFiles, servers }: RestoreScope,
 ): RoomNeed[] {
-  const { tables, dump } = servers.length > 0 ? measureSite(readings, site) : { tables: 0, dump: 0 };
+  // A version without restored tables gets a copy of the live ones, which needs no dump on a disk.
+  const { tables, dump } = { ...measureSite(readings, site), ...(servers.length === 0 && { dump: 0 }) };
   return readings.flatMap(({ node, disk, files, shares }): RoomNeed[] => {
     if (files) {
       // The rows take space twice, in the tables and in the binary log. The temporary server is removed before they are

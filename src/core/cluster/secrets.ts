@@ -90,6 +90,10 @@ function deriveSecret({ siteKey, removedSites }: SiteSecrets, site: string, purp
 /** The password of a hosted site's account at the databases. */
 export const sitePassword = (secrets: SiteSecrets, site: string): Secret<string> => deriveSecret(secrets, site);
 
+/** The password of the account that its previews and test copies have. */
+export const siteCopyPassword = (secrets: SiteSecrets, site: string): Secret<string> =>
+  deriveSecret(secrets, site, " copy");
+
 type Generations = Pick<GeneratedSecrets, "removedSites" | "inheritedSecrets">;
 type LastingSecrets = SiteSecrets & Generations & Pick<GeneratedSecrets, "siteSecretKey" | "previousSiteSecretKey">;
 

@@ -225,3 +225,10 @@ export const siteUser = ({ name }: Pick<HostedSite, "name">) => ({ name: `site-$
 
 /** Name of a site's database, and of its account there. */
 export const siteDatabase = ({ name }: Pick<HostedSite, "name">): string => `site_${name}`;
+
+/** Name of the database of a version that is not live, such as a preview. */
+export const versionDatabase = (site: Pick<HostedSite, "name">, version: string): string =>
+  `${siteDatabase(site)}_nonet_${version}`;
+
+/** The database account of all those versions of a site. */
+export const copyAccount = (site: Pick<HostedSite, "name">): string => `${siteDatabase(site)}_copy`;

@@ -45,7 +45,7 @@ test("a site comes back beside the one of today, and its plan repeats the moment
     verdict: expect.stringMatching(
       /^The backup of \d{4}-.* is ready as a preview of blog; the live site is unchanged$/,
     ),
-    next: [{ label: "Go live" }],
+    next: [{ label: "Go live" }, { label: "Only the database" }, { label: "Only the files" }],
   });
   expect(restored.card.nextStep).toMatch(/: look at the preview\. If it is right, make it live with \/site import /);
   expect(secondServers()).toEqual(bothTimes);
@@ -69,10 +69,34 @@ test("it takes the place of the one of today after one more backup, with the app
 test("only a table comes back, into the data and among the files of today", async () => {
   const restored = await harness.type("/site restore blog 2 hours ago table=wp_posts");
   expect(question(restored)).toContain("Restores the table wp_posts of blog as it was");
-  expect(question(restored)).toContain("Everything else keeps its current state.");
+  expect(question(restored)).toContain(
+    "Going live replaces only the table wp_posts; everything else keeps every write.",
+  );
   expect(titles(restored)).toEqual(expect.arrayContaining(["Copy the current data", "Restore the table wp_posts"]));
   expect(titles(restored)).not.toContain("Restore the files");
   expect(restored.result.ok).toBe(true);
+});
+
+test.each([
+  ["table=wp_posts", [{ kind: "rows", table: "wp_posts" }]],
+  ["folder=uploads", [{ kind: "files", folder: "uploads" }]],
+  ["only=database", [{ kind: "rows" }]],
+  ["only=files", [{ kind: "files" }]],
+])("a restore with %s loses that part alone: at once, after a preview, and in its undo", async (option, parts) => {
+  const losses = parts.map((part) => ({ ...part, site: "blog", since: expect.any(Number) }));
+  const preview = await harness.type(`/site restore blog 2 hours ago ${option}`);
+  expect((await harness.readPlan(preview.runId))?.losses ?? []).toEqual([]);
+  const replaced = await harness.type(`/site restore blog 2 hours ago replace ${option}`);
+  const undone = await harness.type(replaced.result.next?.at(-1)?.command ?? "");
+  const later = await harness.type(preview.result.next?.[0]?.command ?? "");
+  for (const { runId, result } of [replaced, undone, later])
+    expect([result.ok, (await harness.readPlan(runId))?.losses]).toEqual([true, losses]);
+});
+
+test("only= beside a table is refused before there is a run", async () => {
+  expect(await harness.refuse("/site restore blog 2 hours ago table=wp_posts only=files")).toContain(
+    "cannot be combined",
+  );
 });
 
 test("only a folder comes back, and the database stays the one of today", async () => {

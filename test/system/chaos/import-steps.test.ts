@@ -10,13 +10,17 @@ import { prepareStores } from "./prepared-stores.ts";
 /** All points with `NONET_CHAOS=all`, else a few. */
 const few = process.env["NONET_CHAOS"] === "all" ? Infinity : 1;
 
-const Served = z.object({ version: z.object({ name: z.string() }) });
+const Switch = z.object({ kept: z.object({ name: z.string(), source: z.string() }) });
 const Versions = z.object({ version: z.string(), before: z.string().optional() });
 
-/** The version of the site that visitors get; `null` before the first import. */
-const readServed = ({ simulated }: Site): string | null =>
-  Object.values(simulated.states()).flatMap((held) => Served.safeParse(held["served version/blog"]).data ?? [])[0]
-    ?.version.name ?? null;
+/** The last switch of the site: which version it made live, and which one has what that replaced. */
+const readLastSwitch = ({ simulated }: Site) =>
+  Object.values(simulated.states())
+    .flatMap((held) => Object.values(held).flatMap((state) => Switch.safeParse(state).data?.kept ?? []))
+    .toSorted((a, b) => a.name.localeCompare(b.name))
+    .at(-1);
+
+const readServed = (site: Site): string | null => readLastSwitch(site)?.source ?? null;
 
 async function finish(bot: ReturnType<Site["start"]>): Promise<Ending> {
   const ending = await bot.gone;
@@ -51,10 +55,9 @@ test("visitors get the old site or the new one wherever the bot is killed", { ti
         return Versions.parse(result.data);
       }
 
-      const { before } = await interrupt(() => "/site import demo blog old.zip");
-      const { version } = await interrupt(() => "/site import demo blog old.zip preview");
-      // The version that waits is served, and what was there before again.
-      await interrupt(() => `/site import demo blog ${readServed(site) === version ? before : version}`);
+      await interrupt(() => "/site import demo blog old.zip");
+      await interrupt(() => "/site import demo blog old.zip preview");
+      await interrupt(() => `/site import demo blog ${readLastSwitch(site)?.name}`);
     });
   } finally {
     stores.remove();

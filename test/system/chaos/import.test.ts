@@ -1,7 +1,7 @@
 // @module-tag full
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -28,7 +28,7 @@ function chooseMoments(calls: readonly string[], few: number): { readonly cut: P
   return cuts.flatMap((cut) => [true, false].map((goesOn) => ({ cut, goesOn })));
 }
 
-const isReady = process.getuid?.() === 0 && ["php", "mariadbd", "setpriv", "perl"].every(present);
+const isReady = process.getuid?.() === 0 && ["php", "mariadbd", "setpriv"].every(present);
 
 describe.runIf(isReady)("a site into which an archive is brought", () => {
   const packed = mkdtempSync(join(tmpdir(), "nonet-packed-"));
@@ -42,13 +42,18 @@ describe.runIf(isReady)("a site into which an archive is brought", () => {
     site.web.begin(cut);
   }
 
-  /** Gives a command whose machine loses its power, and then ends it. Returns what visitors got in between. */
+  /** Gives a command whose machine loses its power, and then ends it. Returns what visitors got once a web server's timer had run. */
   async function interrupt(command: Command, goesOn: boolean): Promise<string> {
     const journal = new Journal();
     expect(await command(journal)).toBe("dark");
-    const seen = site.read();
     site.web.begin(null);
-    expect(await command(goesOn ? journal : new Journal())).toMatchObject({ ok: true });
+    await site.web.runTimer();
+    const seen = site.read();
+    // The timer may have made the version live that the new command names.
+    const ending = await command(goesOn ? journal : new Journal()).catch((error: Error) => error.message);
+    expect(ending).toEqual(
+      expect.toBeOneOf([expect.objectContaining({ ok: true }), expect.stringContaining("gone live already")]),
+    );
     return seen;
   }
 
@@ -93,21 +98,17 @@ describe.runIf(isReady)("a site into which an archive is brought", () => {
     expect(site.read()).toBe(old);
     const { version } = waits.data as { version: string };
     const served = await site.serve(new Journal(), version);
-    const { before } = (served as Result).data as { before: string };
     const fresh = site.read();
     expect(fresh).not.toBe(old);
     site.web.begin(null);
-    await site.serve(new Journal(), before);
-    let [now, next] = [
-      { name: before, holds: old },
-      { name: version, holds: fresh },
-    ];
+    await site.serve(new Journal(), ((served as Result).data as { before: string }).before);
+    let [now, next] = [old, fresh];
     for (const { cut, goesOn } of chooseMoments(site.web.calls(), 4)) {
+      const kept = readdirSync(join(site.web.files, "versions")).toSorted().at(-1) ?? "";
       site.web.begin(cut);
-      const { name, holds } = next;
-      const seen = await interrupt((journal) => site.serve(journal, name), goesOn);
-      expect([now.holds, holds]).toContain(seen);
-      expect([site.read(), site.findLeftovers()]).toEqual([holds, []]);
+      const seen = await interrupt((journal) => site.serve(journal, kept), goesOn);
+      expect([now, next]).toContain(seen);
+      expect([site.read(), site.findLeftovers()]).toEqual([next, []]);
       [now, next] = [next, now];
     }
   });

@@ -7,7 +7,7 @@ import {
   mentionTurnedAway,
   totalTraffic,
 } from "../../../../src/features/hosting/traffic/checks/traffic.ts";
-import { filesOnStorage } from "../site-versions.ts";
+import { filesOnStorage } from "../change-storage.ts";
 import { siteShares } from "../../../../src/cluster/storage/ops/facts/site-shares.ts";
 import { siteUsage } from "../../../../src/features/hosting/sites/ops/facts/site-usage.ts";
 import { collectFromRole } from "./collect-from-role.ts";

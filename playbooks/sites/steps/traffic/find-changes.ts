@@ -39,7 +39,7 @@ async function findFailovers(
   return (await Promise.all(moves)).flat();
 }
 
-/** Releases and the live version of a site, according to the first web server that answers. */
+/** Releases and imports of a site, according to the first web server that answers. */
 async function findDeployments(context: PlanContext, cluster: Cluster, { key }: ServedSite): Promise<Change[]> {
   const site = cluster.blueprint.sites.find(({ name }) => name === key);
   if (site === undefined) return [];
@@ -55,8 +55,8 @@ async function findDeployments(context: PlanContext, cluster: Cluster, { key }: 
       text: `release ${name} was deployed (${commit})`,
     }));
 
-    const live = valueIfKnown(versions)?.served?.name;
-    if (live !== undefined) changes.push({ at: parseTimestamp(live), text: `version ${live}, now live, was made` });
+    for (const { name, source } of valueIfKnown(versions)?.versions ?? [])
+      if (source !== undefined) changes.push({ at: parseTimestamp(name), text: `version ${source} went live` });
     return changes;
   }
   return [];

@@ -3,12 +3,12 @@ import { directoryItem } from "../../machine/ops/paths.ts";
 import { ownProgramsFolder } from "../../../core/cluster/shell.ts";
 import { readNodeProgram } from "../../../core/cluster/node-program.ts";
 import { desiredItem } from "../../../core/cluster/operation.ts";
-import { type ClusterSecrets, sitePassword } from "../../../core/cluster/secrets.ts";
+import { type ClusterSecrets, siteCopyPassword, sitePassword } from "../../../core/cluster/secrets.ts";
 import { sessionSettings } from "../ops/session-settings.ts";
 import { fileItem } from "../../machine/ops/file.ts";
 import type { Stage } from "../../../core/cluster/converge.ts";
-import { computeConnectionLimits } from "./db-limits.ts";
-import { siteDatabase } from "../../../core/settings/hosted-site.ts";
+import { computeConnectionLimits, spareConnections } from "./db-limits.ts";
+import { copyAccount, siteDatabase, versionDatabase } from "../../../core/settings/hosted-site.ts";
 import {
   slowQueryFile,
   slowQuerySeconds,
@@ -105,6 +105,10 @@ export const siteSettingsStage = (cluster: Cluster): Stage => ({
   validate: [checkServerSettings],
 });
 
+/** All privileges on a database but `EVENT`, so that a version which is not live runs none. */
+export const copyPrivileges =
+  "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, LOCK TABLES, EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, TRIGGER, DELETE HISTORY";
+
 /** Databases and accounts on a server; both servers have the same. */
 export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
   const { network, site, sites, mariadb } = cluster.blueprint;
@@ -129,11 +133,23 @@ export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
         desiredItem(databaseUser, {
           user: name,
           host: vlan,
-          // The second pattern covers the databases of the site's versions, which imports and restores create.
+          // The second pattern covers the databases that the site creates, and those of its versions.
           grants: ["", String.raw`\_%`].map((more) => `${toGrantPattern(name)}${more}.*: ALL PRIVILEGES`),
           password: sitePassword(secrets, hosted.name),
           alsoValid: secrets.alsoValid && sitePassword(secrets.alsoValid, hosted.name),
           connections: limits.ofSite(hosted),
+        }),
+        desiredItem(databaseUser, {
+          user: copyAccount(hosted),
+          host: vlan,
+          // MariaDB applies the most specific pattern. Pages and views of a copy may read the site's further databases.
+          grants: [
+            `${toGrantPattern(`${name}_`)}%.*: SELECT`,
+            `${toGrantPattern(versionDatabase(hosted, ""))}%.*: ${copyPrivileges}`,
+          ],
+          password: siteCopyPassword(secrets, hosted.name),
+          alsoValid: secrets.alsoValid && siteCopyPassword(secrets.alsoValid, hosted.name),
+          connections: spareConnections,
         }),
       ];
     }),

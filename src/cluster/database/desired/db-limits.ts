@@ -9,7 +9,7 @@ import { isSetByPeople } from "../../machine/desired/own-settings.ts";
 /** Database connections that are reserved for replication, monitoring and backups. */
 const clusterConnections = 30;
 /** Extra database connections for each site: for previews, deploys, `/site run`, and its application's own jobs. */
-const spareConnections = 20;
+export const spareConnections = 20;
 /**
  * Database connections for the probe that measures outages: at most 40 writes and 40 reads at a time. It uses the
  * account of the single site (`site` in the blueprint).

@@ -7,6 +7,8 @@ import { sqlText } from "./sql.ts";
 const DroppedDatabase = z
   .strictObject({
     name: identifier,
+    /** The accounts that go with it. */
+    users: z.array(identifier).min(1),
     host: hostPattern,
     /** Exact names of the account's further databases, which are dropped along with the database `name`. */
     others: z.array(z.string()).readonly(),
@@ -38,7 +40,7 @@ function testDatabasesGone({ name, others }: DroppedDatabase): Script {
 }
 
 /**
- * Drops a database, the account of the same name, and the listed further databases of that account; unlisted ones stay.
+ * Drops a database, its accounts, and the listed further databases; unlisted ones stay.
  * Only the active server drops the databases, through the binary log, so that the drops follow all earlier writes. On
  * the standby the operation drops the account, and fails unless replication has already applied the drops.
  */
@@ -48,12 +50,13 @@ export const droppedDatabase = lineOperation({
   key: ({ name }) => name,
   read(want) {
     // Replication drops only the databases, so the account must be checked on each server.
-    const isAccountGone = testNoRows(`mysql.user WHERE user = ${sqlText(want.name)}`);
+    const isAccountGone = testNoRows(`mysql.user WHERE user IN (${want.users.map(sqlText).join(",")})`);
     return sh`${includeScript(testDatabasesGone(want))} && ${includeScript(isAccountGone)} && echo yes || echo no`;
   },
   parse: (want, line) => ({ ...want, dropped: line === "yes" }),
   apply(want) {
-    const { name, host, others } = want;
+    const { name, users, host, others } = want;
+    const accounts = users.map((user) => `${sqlText(user)}@${sqlText(host)}`);
     // A table in one of the databases may refer to a table in another.
     const drops = `SET foreign_key_checks = 0;\n${[name, ...others].map(buildDrop).join("")}`;
     const script = sh`set -eu
@@ -61,7 +64,7 @@ drops=$(cat)
 if [ "$(mariadb --batch --skip-column-names -e 'SELECT @@read_only')" = 0 ]; then
   printf '%s\n' "$drops" | mariadb --batch
 fi
-mariadb -e ${`SET sql_log_bin=0; DROP USER IF EXISTS ${sqlText(name)}@${sqlText(host)}`}
+mariadb -e ${`SET sql_log_bin=0; DROP USER IF EXISTS ${accounts.join(",")}`}
 ! ${includeScript(testDatabasesGone(want))} || exit 0
 echo 'The database still exists here: the active database has not dropped it, or replication is behind.' >&2
 exit 1`;

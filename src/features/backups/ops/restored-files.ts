@@ -6,7 +6,7 @@ import { includeScript, runScript, sh, type Script } from "../../../core/cluster
 import { backupSettings, backupTools } from "./backup-files.ts";
 import { parseJsonOutput, unreadableFactError } from "../../../core/cluster/unreadable-fact.ts";
 import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
-import { onStorage, SiteVersion, versionLink } from "../../hosting/sites/ops/site-version.ts";
+import { onStorage, liveLink } from "../../hosting/sites/ops/live-folder.ts";
 import { watchProgress } from "../../../cluster/machine/ops/watch-progress.ts";
 
 /** Name of a restored copy, after its point in time in UTC: `restored-2026-12-22-103200`. */
@@ -45,19 +45,16 @@ export const restoredFiles = lineOperation({
 });
 
 /**
- * Database that a site used at a second since 1970, according to the file backups: the number of a version, or `0` for
+ * Database that a site used at a second since 1970, according to the file backups: the number of its live folder, or `0` for
  * the database that the site was created with.
  */
-export const siteDatabaseAt = (
-  site: Pick<HostedSite, "name" | "source">,
-  moment: number,
-): Fact<SiteVersion["database"]> => ({
+export const siteDatabaseAt = (site: Pick<HostedSite, "name" | "source">, moment: number): Fact<string> => ({
   name: "database then",
-  script: restoreFiles("version", String(moment), site.name, versionLink(site)),
+  script: restoreFiles("version", String(moment), site.name, liveLink(site)),
   parse(output) {
-    const { data } = SiteVersion.shape.database.safeParse(output.trim());
-    if (data === undefined) throw unreadableFactError(`“${output.trim()}” is not a database of ${site.name}.`);
-    return data;
+    const number = output.trim();
+    if (!/^(?:0|\d{14})$/.test(number)) throw unreadableFactError(`“${number}” is not a database of ${site.name}.`);
+    return number;
   },
   query: site.name,
 });
@@ -86,7 +83,7 @@ export function inexactFiles(
   moment: number,
   folder?: string,
 ): Fact<InexactFiles | null> {
-  const plan = restoreFiles("plan", String(moment), site.name, versionLink(site), folder ?? "");
+  const plan = restoreFiles("plan", String(moment), site.name, liveLink(site), folder ?? "");
   return {
     name: "inexact files",
     script: sh`! grep -qs file_changes ${`${backupTools}/restore_files.py`} || ${includeScript(plan)}`,

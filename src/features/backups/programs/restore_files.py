@@ -151,8 +151,8 @@ def restore_site(settings, moment, site, link, name, folder=""):
 
 def follow_switches(backups: FileBackups, target: str) -> None:
     """Corrects the sites in a restored storage that were switched between the backups."""
-    for home in glob.glob(f"{target}/sites/*/versions"):
-        site = os.path.basename(os.path.dirname(home))
+    for home in glob.glob(f"{target}/sites/*/files/versions"):
+        site = home.split("/")[-3]
         site_parts = SiteParts(backups, site)
         if not site_parts.switches:
             continue

@@ -1,15 +1,13 @@
 """The files that visitors of a site got at a moment, in parts that each have their own place in each backup."""
 
-import calendar
 import os
-import time
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
 from file_backups import FileBackups, Record, Source, read_microseconds, remove
-from file_changes import MICROSECONDS, Changes, Comparison, is_below
+from file_changes import MICROSECONDS, Changes, is_below
 from file_switches import RECORD, SiteHistory, Switch, parse_switch
 
 
@@ -25,7 +23,7 @@ class SiteParts:
     def __init__(self, backups: FileBackups, site: str) -> None:
         self.backups = backups
         self.site = site
-        self.versions = f"/sites/{site}/versions"
+        self.versions = f"/sites/{site}/files/versions"
         # The neighbours stand in for a backup that ran during a switch.
         first, last = (backups.all_records.index(backups.records[at]) for at in (0, -1))
         self.earlier, self.later = backups.all_records[:first][-1:], backups.all_records[last + 1 :][:1]
@@ -57,7 +55,7 @@ class SiteParts:
         sources = self.backups.find_sources(self.site, link)
         if not self.switches:
             return [Part("", sources)]
-        history = self.add_undone(SiteHistory(sources[0].folder, self.versions, self.switches), [*self.backups.records, *further])
+        history = SiteHistory(sources[0].folder, self.versions, self.switches)
         return [self.find_part(history, path, further) for path in history.list_parts()]
 
     def find_part(self, history: SiteHistory, path: str, further: tuple[Record, ...]) -> Part:
@@ -72,32 +70,6 @@ class SiteParts:
         if found and found[0][1] != "dir":
             return Part(path, [found[0][0]], is_folder=False)
         return Part(path, [source for source, kind in found if kind == "dir"])
-
-    def add_undone(self, history: SiteHistory, records: list[Record]) -> SiteHistory:
-        """
-        An undo deletes the kept version with the record of its switch, perhaps before any backup has it. That shows in the
-        same files being live before and after. The name of a kept version is the time of its switch.
-        """
-        first, last = records[0], records[-1]
-        undone = []
-        for switch in history.switches:
-            at = read_version_time(switch.source)
-            if any(one.kept == switch.source for one in history.switches) or not int(first["at"]) <= at <= switch.at < int(last["began"]):
-                continue
-            for path in switch.paths:
-                before = self.backups.list_entries(first, history.locate(path, switch.at, int(first["began"])))
-                after = self.backups.list_entries(last, history.locate(path, switch.at + 1, int(last["began"])))
-                if Comparison(before, after, 0, 0).settled:
-                    undone.append(Switch(at, "unknown", switch.source, switch.paths))
-                    break
-        return history._replace(switches=sorted([*undone, *history.switches], key=lambda switch: switch.at))
-
-
-def read_version_time(name: str) -> int:
-    try:
-        return calendar.timegm(time.strptime(name, "%Y%m%d%H%M%S"))
-    except ValueError:
-        return 0
 
 
 def select_parts(parts: list[Part], below: str) -> list[Part]:

@@ -28,7 +28,7 @@ LEFT_OUT = (
     "sites/*/preview-tmp/*",
     ".tmp/*",
     # What an import, a deploy or a restore has half finished.
-    "sites/*/files/.part-*",
+    "sites/*/files/versions/*/partial",
     "sites/*/files/import/.staged",
     "sites/*/releases/*.part",
     ".restored*",

@@ -135,11 +135,11 @@ describe.runIf(canStore)("files of a site that goes live between two backups", {
         const move = (from: string, to: string) =>
           `[ ! -e ${from} ] || { mkdir -p ${dirname(to)}; mv -T ${from} ${to}; }`;
         for (const path of paths) {
-          change(move(join(live, path), join("versions", kept, "files", path)));
-          change(move(join("versions", source, "files", path), join(live, path)));
+          change(move(join(live, path), join("files/versions", kept, "files", path)));
+          change(move(join("files/versions", source, "files", path), join(live, path)));
         }
-        writeFileSync(join(home, "versions", kept, "switch.json"), JSON.stringify({ at, source, paths }));
-        change(`rm -r versions/${source}`);
+        writeFileSync(join(home, "files/versions", kept, "switch.json"), JSON.stringify({ at, source, paths }));
+        change(`rm -rf files/versions/${source}/files`);
         return kept;
       },
       async noteMoment(): Promise<number> {
@@ -176,7 +176,7 @@ describe.runIf(canStore)("files of a site that goes live between two backups", {
     ["files/site", ["themes", "old-only", "new-only", "index.php"]],
   ])("come back from %s as they were before and after a switch of %j", async (live, paths) => {
     const site = await openSite(live);
-    site.change(fill("versions/20261222000000/files", "new"));
+    site.change(fill("files/versions/20261222000000/files", "new"));
     await site.backUp();
     site.change(`echo edited >${live}/themes/a.php`);
     const before = await site.noteMoment();
@@ -197,7 +197,7 @@ describe.runIf(canStore)("files of a site that goes live between two backups", {
 
   test("are not taken from a backup that ran during the switch", async () => {
     const site = await openSite("files/site");
-    site.change(fill("versions/20261222000000/files", "new"));
+    site.change(fill("files/versions/20261222000000/files", "new"));
     await site.backUp();
     const began = await site.noteMoment();
     await site.goLive("20261222000000", ["."]);
@@ -208,10 +208,10 @@ describe.runIf(canStore)("files of a site that goes live between two backups", {
     await site.expectRestores();
   });
 
-  test("come back around an import and its undo, of which no backup has the first record", async () => {
+  test("come back around an import and its undo", async () => {
     const site = await openSite("files/site");
     await site.backUp();
-    site.change(fill("versions/20261222000000/files", "new"));
+    site.change(fill("files/versions/20261222000000/files", "new"));
     await site.noteMoment();
     const kept = await site.goLive("20261222000000", ["."]);
     await site.noteMoment();

@@ -21,7 +21,8 @@ import {
   restoredFiles,
   restoredStorage,
 } from "../../../../src/features/backups/ops/restored-files.ts";
-import { preparedVersion, servedVersion } from "../../../../src/features/hosting/sites/ops/site-version.ts";
+import { sh } from "../../../../src/core/cluster/shell.ts";
+import { stagedFiles } from "../../../../src/features/hosting/sites/ops/staged-files.ts";
 import { canStore, StorageNode } from "./files-harness.ts";
 
 const name = "restored-2026-12-22-103200";
@@ -40,13 +41,13 @@ const databaseOf = async (node: StorageNode, moment: number) => {
 };
 const listFiles = (folder: string) => (readdirSync(folder, { recursive: true }) as string[]).toSorted();
 
-/** Has visitors get another version of the blog, with a database of its own. */
+/** Has visitors get a numbered copy of the blog with a database of its own, as imports of 0.4.0 did. */
 async function switchVersion(node: StorageNode, version: string, at: number): Promise<void> {
   const files = join(node.folder, "sites/blog/files");
-  const own = { site: "blog", link: "site", files, version: { name: version, database: version } } as const;
-  const prepared = { isCopy: true, isStaged: false, whole: [], key: "0".repeat(32), prepared: true };
-  await node.converge(desiredItem(preparedVersion, { ...own, ...prepared }));
-  await node.converge(desiredItem(servedVersion, { ...own, before: "20261222100000", served: true }));
+  const folder = `.site-${version}-${version}`;
+  await node.shell(
+    sh`cd ${files} && cp -a site/. ${folder} && { [ -L site ] || mv site .site-20261222100000-0; } && ln -sfn ${folder} site`,
+  );
   lutimesSync(join(files, "site"), at, at);
 }
 
@@ -55,7 +56,11 @@ describe.runIf(canStore)("files of sites", { timeout: 240_000 }, () => {
     const node = await StorageNode.open();
     const kept = ["blog/files/site/index.php", "blog/files/import/old.zip", "shop/release", "shop/releases/1.tar.gz"];
     const left = [
-      ...["blog/files/export/blog.tar.gz", "blog/files/.part-20261222041530/a", "blog/files/import/.staged/files.tar"],
+      ...[
+        "blog/files/export/blog.tar.gz",
+        "blog/files/versions/20261222041530/partial/a",
+        "blog/files/import/.staged/files.tar",
+      ],
       ...["blog/sessions/sess_1", "blog/preview-sessions/sess_2", ".copies/blog/blog.tar.gz", "shop/releases/2.part"],
     ];
     for (const path of [...kept, ...left]) node.write(path, "");
@@ -122,11 +127,15 @@ describe.runIf(canStore)("files of sites", { timeout: 240_000 }, () => {
 
     // A version is made of it as of other copies.
     const files = join(node.folder, "sites/blog/files");
-    const version = { name: "20261222130000", database: "20261222130000" };
-    const own = { site: "blog", link: "site", files, version, copy: name } as const;
-    const prepared = { isCopy: true, isStaged: false, whole: [], key: "0".repeat(32), prepared: true };
-    await node.converge(desiredItem(preparedVersion, { ...own, ...prepared }));
-    expect(readFileSync(join(files, ".site-20261222130000-20261222130000/index.php"), "utf8")).toBe("good");
+    const own = {
+      site: "blog",
+      link: "site",
+      files,
+      version: "20261222130000",
+      source: { kind: "copy", name },
+    } as const;
+    await node.converge(desiredItem(stagedFiles, { ...own, key: "0".repeat(32), staged: true }));
+    expect(readFileSync(join(files, "versions/20261222130000/files/index.php"), "utf8")).toBe("good");
     writeFileSync(`${copy}.sql.gz`, "");
     await node.converge(desiredItem(removedCopy, { site: "blog", files, name, removed: true }));
     expect(readdirSync(join(copy, ".."))).toEqual([]);

@@ -47,10 +47,12 @@ describe.runIf(["mariadbd", "mariadb-install-db"].every(present))("the database 
       1,
       "SET GLOBAL read_only = 0; CREATE DATABASE site_shop; CREATE DATABASE site_shop_20261222041530; CREATE DATABASE site_shopping; CREATE TABLE site_shop.t (id INT PRIMARY KEY)",
     );
-    for (const index of [1, 2]) pair.sql(index, "SET sql_log_bin = 0; CREATE USER site_shop@'10.10.0.%'");
+    for (const index of [1, 2])
+      pair.sql(index, "SET sql_log_bin = 0; CREATE USER site_shop@'10.10.0.%', site_shop_copy@'10.10.0.%'");
     pair.sql(1, "INSERT INTO site_shop.t SELECT seq FROM mysql.seq_1_to_1000");
     const gone = desiredItem(droppedDatabase, {
       name: "site_shop",
+      users: ["site_shop", "site_shop_copy"],
       host: "10.10.0.%",
       others: ["site_shop_20261222041530"],
       dropped: true,
@@ -61,7 +63,7 @@ describe.runIf(["mariadbd", "mariadb-install-db"].every(present))("the database 
     pair.converge(2, gone);
     for (const index of [1, 2]) {
       expect(pair.converge(index, gone)).toBe(0);
-      expect(pair.sql(index, "SELECT COUNT(*) FROM mysql.user WHERE user = 'site_shop'")).toBe("0");
+      expect(pair.sql(index, "SELECT COUNT(*) FROM mysql.user WHERE user LIKE 'site_shop%'")).toBe("0");
     }
     expect(pair.sql(2, "SHOW SLAVE STATUS")).toContain("Yes");
   });
@@ -80,7 +82,13 @@ describe.runIf(["mariadbd", "mariadb-install-db"].every(present))("the database 
     const listOn = (index: number) => pair.read(index, remainingDatabases("shop"));
     await expect.poll(() => listOn(2)).toEqual([...others, ...unlisted].toSorted());
 
-    const gone = desiredItem(droppedDatabase, { name: "site_shop", host: "10.10.0.%", others, dropped: true });
+    const gone = desiredItem(droppedDatabase, {
+      name: "site_shop",
+      users: ["site_shop"],
+      host: "10.10.0.%",
+      others,
+      dropped: true,
+    });
     expect(() => pair.converge(2, gone)).toThrow("still exists");
     expect(pair.converge(1, gone)).toBe(1);
     expect(listOn(1)).toEqual(unlisted);

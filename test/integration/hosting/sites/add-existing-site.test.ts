@@ -15,7 +15,7 @@ const harness = await builtStage(null, (blueprint) => Blueprint.parse({ ...bluep
 
 const formatAdd = (site: string, rest = "") => `/site add demo ${site} ${site}.example.org ${rest}`.trim();
 const add = (site: string, rest?: string) => harness.type(formatAdd(site, rest));
-const uploaded = { "stored content": { hasRelease: false, hasFiles: true, versions: [] } };
+const uploaded = { "stored content": { hasRelease: false, hasFiles: true, hasImport: false, databases: [] } };
 const fillings = ["wordpress", `php ${zip}`, `static ${zip}`, `laravel ${git}`, `drupal ${git}`];
 
 /** Refused before anybody is asked, and before any node changes. */
@@ -34,7 +34,7 @@ test("a WordPress is not replaced by whatever is added under its name", async ()
 
 test.each([
   ["uploads", uploaded],
-  ["a release", { "stored content": { hasRelease: true, hasFiles: false, versions: [] } }],
+  ["a release", { "stored content": { hasRelease: true, hasFiles: false, hasImport: false, databases: [] } }],
   ["tables", { "filled databases": ["site_first"] }],
   ["tables in a further database", { "filled databases": ["site_first_archive"] }],
 ])("a site that has only %s is refused", async (_content, facts) => {
@@ -97,7 +97,7 @@ test("a site that got files is not called empty when the download fails", async 
 });
 
 test.each([
-  ["half", "wordpress", { "filled databases": ["site_half_20270104120000"] }],
+  ["half", "wordpress", { "filled databases": ["site_half_nonet_20270104120000"] }],
   ["code", `laravel ${git}`, { ...uploaded, "filled databases": ["site_code"] }],
 ])("%s, whose first %s failed halfway, is added again over what that left", async (site, rest, left) => {
   harness.script().afterChange = () => Promise.reject(new OpsError({ code: "action_failed", message: "It broke." }));

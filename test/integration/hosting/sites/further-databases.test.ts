@@ -35,7 +35,7 @@ test.each([
   for (const dump of dumps) expect(result.text).toContain(dump);
 });
 
-test("the plan of a test copy names the databases that it shares with the live site", async () => {
+test("the plan of a test copy names the databases that it can only read", async () => {
   harness.script().facts = { "site databases": ["site_shop_archive"] };
   const { asked } = await harness.type("/site copy demo shop", ["no"]);
   expect(JSON.stringify(asked[0])).toContain("site_shop_archive");
@@ -43,11 +43,10 @@ test("the plan of a test copy names the databases that it shares with the live s
 
 test("a removal drops the databases of versions and those that it has dumped, and names one that came later", async () => {
   await addEmptySite("blog");
-  const version = { name: "20261222041530", database: "20261222041530" };
   const further = ["site_blog_0", "site_blog_20250101000000", "site_blog_archive"];
   harness.script().facts = {
-    "site versions": { served: version, kept: [{ name: "20261222041529", database: "0" }, version] },
-    "site databases": ["site_blog_20261222041530", ...further],
+    "site versions": { liveDatabase: "site_blog_20261222041530", versions: [], unfinished: [], isSetUp: true },
+    "site databases": ["site_blog_20261222041530", "site_blog_nonet_20261223000000", ...further],
     "remaining databases": ["site_blog_8"],
   };
   const { asked, result } = await harness.type("/site remove demo blog");
@@ -59,8 +58,14 @@ test("a removal drops the databases of versions and those that it has dumped, an
       .map((file) => file.split(".")[0]),
   ).toEqual(further);
 
-  const others = ["site_blog_20261222041530", ...further];
-  const dropped = desiredItem(droppedDatabase, { name: "site_blog", host: "10.10.0.%", others, dropped: true });
+  const others = ["site_blog_20261222041530", "site_blog_nonet_20261223000000", ...further];
+  const dropped = desiredItem(droppedDatabase, {
+    name: "site_blog",
+    users: ["site_blog", "site_blog_copy"],
+    host: "10.10.0.%",
+    others,
+    dropped: true,
+  });
   const stages = [{ name: "drop", items: [dropped] }];
   const { signal } = new AbortController();
   for (const name of ["db1", "db2"]) {
@@ -88,16 +93,4 @@ test("a web server without exact dumps refuses the removal of a site only if tha
 
   harness.script().facts = { "exact dump": false };
   expect((await harness.type("/site remove demo wiki")).result.ok).toBe(true);
-});
-
-test("a new version takes no name that a database of the site ends with", async () => {
-  await addEmptySite("club");
-  const nameAfter = (seconds: number) =>
-    new Date(Date.now() + seconds * 1000).toISOString().replaceAll(/\D/g, "").slice(0, 14);
-  const taken = Array.from({ length: 3600 }, (_, seconds) => nameAfter(seconds));
-  harness.script().facts = { "site databases": taken.map((name) => `site_club_${name}`) };
-  expect((await harness.type("/site import demo club old.zip")).result.ok).toBe(true);
-  const versions = harness.script().changes.flatMap((change) => / club (\d{14})$/.exec(change)?.[1] ?? []);
-  expect(versions).not.toEqual([]);
-  expect(taken).not.toContain(versions[0]);
 });

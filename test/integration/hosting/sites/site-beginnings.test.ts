@@ -1,7 +1,7 @@
 // @module-tag ci
 import { expect, onTestFinished, test } from "vitest";
 import { Blueprint } from "../../../../src/core/cluster/cluster.ts";
-import { builtStage, openClusterHarness, titles } from "../../main/cluster-harness.ts";
+import { builtStage, openClusterHarness } from "../../main/cluster-harness.ts";
 
 const shop = { name: "shop", domains: ["shop.example.org"], source: { git: "git@git.example.org:shop.git" } };
 const first = { name: "first", domains: ["www.first.example"], editable: true };
@@ -22,12 +22,6 @@ test("data may come before the first release of a site", async () => {
   const imported = await harness.type("/site import demo shop old.zip");
   const { ok, next = [] } = imported.result;
   expect([ok, ...next.map(({ label }) => label)]).toEqual([true, "Deploy its code", "Undo"]);
-  // Code on a web server's own disk needs a name that stays for what it has, before another version is served.
-  const steps = titles(imported).map((title) => title.replaceAll(/\d{14}/g, "").replaceAll(/ +/g, " "));
-  const order = ["Save the current state as version on web2", "Serve version on web2"].map((title) =>
-    steps.indexOf(title),
-  );
-  expect([Math.min(...order) >= 0, (order[0] ?? 0) < (order[1] ?? 0)]).toEqual([true, true]);
 });
 
 test("a site with a repository takes what its releases share and its database the same way", async () => {
@@ -36,9 +30,8 @@ test("a site with a repository takes what its releases share and its database th
   expect(JSON.stringify(asked[0])).toContain("The current site stays live until you switch");
   const switched = await harness.type(result.next?.[0]?.command ?? "");
   expect(switched.result).toMatchObject({ ok: true, data: { version: versionOf(result) } });
-  expect(await ended(switched.result.next?.[0]?.command ?? "")).toMatchObject({
-    data: { before: versionOf(result) },
-  });
+  const { before } = switched.result.data as { before: string };
+  expect(await ended(switched.result.next?.[0]?.command ?? "")).toMatchObject({ ok: true, data: { version: before } });
 });
 
 test("a new WordPress warns that its setup is open to all", async () => {

@@ -104,7 +104,34 @@ test("an import says what it would bring, switches when that answers, and can be
     "lacks the writes since that time to the tables orders (grown by 3 rows) and sessions",
   );
   expect(undone.result.ok).toBe(true);
-  expect(undone.result.data).toMatchObject({ before: versionOf(result) });
+  expect(back?.command).toContain(versionOf(undone.result));
+  const again = await harness.type(back?.command ?? "");
+  expect((await harness.readFailure(again.runId))?.message).toContain("has gone live already");
+});
+
+test.each([
+  ["old.zip", ["rows", "files"]],
+  ["old.zip only=database", ["rows"]],
+  ["old.zip only=files", ["files"]],
+  ["old.sql.gz", ["rows"]],
+])("an import of %s and its undo declare the loss of %j, and of nothing else", async (words, kinds) => {
+  const imported = await harness.type(`/site import demo blog ${words}`);
+  expect((await harness.readPlan(imported.runId))?.losses).toEqual(kinds.map((kind) => ({ kind, site: "blog" })));
+  const undone = await harness.type(imported.result.next?.at(-1)?.command ?? "");
+  const since = expect.any(Number);
+  expect((await harness.readPlan(undone.runId))?.losses).toEqual(kinds.map((kind) => ({ kind, site: "blog", since })));
+  expect(undone.result.ok).toBe(true);
+});
+
+test("a test copy loses nothing, and each half of it can go live once", async () => {
+  const { runId, result } = await harness.type("/site copy demo blog");
+  expect((await harness.readPlan(runId))?.losses ?? []).toEqual([]);
+  const command = result.next?.find(({ label }) => label === "Only the files")?.command ?? "";
+  const files = await harness.type(command);
+  expect((await harness.readPlan(files.runId))?.losses).toMatchObject([{ kind: "files" }]);
+  expect((await harness.readFailure((await harness.type(command)).runId))?.message).toContain("has only the database");
+  const rest = await harness.type(`/site import demo blog ${versionOf(result)}`);
+  expect((await harness.readPlan(rest.runId))?.losses).toMatchObject([{ kind: "rows" }]);
 });
 
 test("an archive that cannot be used changes nothing, also when its page fails", async () => {

@@ -99,7 +99,6 @@ test("an import chooses Apache, says why, and its undo returns to nginx", async 
     summary: expect.stringContaining(
       "shop gets Apache, because nginx does not follow 1 line of .htaccess (.htaccess, line 2: “RewriteRule ^product/",
     ),
-    impact: expect.stringContaining("The live site gets Apache first"),
   });
   expect([result.ok, await readServer()]).toEqual([true, "apache"]);
 
@@ -130,7 +129,8 @@ test("an import that is cancelled returns to nginx", async () => {
 });
 
 test("a preview says that the live site has Apache too, and how to end that", async () => {
-  const { result } = await harness.type("/site import demo shop htaccess.zip preview");
+  const { runId, result } = await harness.type("/site import demo shop htaccess.zip preview");
+  expect((await harness.readPlan(runId))?.summary).toMatch(/^The live site gets Apache first and keeps it/);
   expect(result.verdict).toContain("the live site keeps its content, with Apache");
   expect(result.text).toContain("/site change demo shop server=default");
   expect(await readServer()).toBe("apache");

@@ -1,10 +1,14 @@
 import { once } from "node:events";
-import { readdirSync, realpathSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { replaceSite } from "../../../../playbooks/sites/steps/replace-site.ts";
-import { serveStoredVersion } from "../../../../playbooks/sites/steps/serve-version.ts";
+import { serveVersion } from "../../../../playbooks/sites/steps/serve-version.ts";
+import { narrowPart, type OnlyOption } from "../../../../playbooks/sites/steps/site-part.ts";
+import { findVersion } from "../../../../playbooks/sites/steps/site-versions.ts";
+import { copyPrivileges } from "../../../../src/cluster/database/desired/db-accounts.ts";
+import { SiteVersion, type SitePart } from "../../../../src/features/hosting/sites/ops/site-version.ts";
 import { HostedSite } from "../../../../src/core/settings/hosted-site.ts";
 import { runInParallel, type Result, type Run } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
@@ -16,6 +20,9 @@ import { openWebMachine, readTree, type SmallDisk, type WebMachine } from "./web
 const site = HostedSite.parse({ name: "blog", domains: ["blog.example.org"] });
 const cluster = aCluster({ sites: [site] });
 
+const firstDatabase =
+  "CREATE DATABASE site_blog; CREATE TABLE site_blog.old (id int PRIMARY KEY); INSERT INTO site_blog.old VALUES (1)";
+
 /** What the steps of a command have come to. A bot that starts again goes on with them; the same command given again has a journal of its own. */
 export class Journal extends Map<string, unknown> {
   readonly run = crypto.randomUUID();
@@ -24,7 +31,9 @@ export class Journal extends Map<string, unknown> {
 /** How an archive is brought in: at once unless it is a preview, and what people chose of it. */
 interface ImportOptions {
   readonly isPreview?: boolean;
-  readonly choice?: { readonly database: string };
+  readonly choice?: { readonly database?: string; readonly only?: NonNullable<OnlyOption> };
+  /** As a restore names it. */
+  readonly part?: SitePart;
 }
 
 /** A site on real programs, into which archives are brought by the playbook itself. */
@@ -34,7 +43,7 @@ export interface ImportedSite {
   /** `"dark"` when the power was cut before it ended. */
   bring(journal: Journal, archive: string, options?: ImportOptions): Promise<Result | "dark">;
   /** Has visitors get a version that is there. */
-  serve(journal: Journal, version: string): Promise<Result | "dark">;
+  serve(journal: Journal, version: string, only?: OnlyOption): Promise<Result | "dark">;
   /** Files and rows that visitors get. */
   read(): string;
   /** What no version needs. */
@@ -93,8 +102,9 @@ export async function openImportedSite(): Promise<ImportedSite> {
   pair.sql(
     1,
     `SET GLOBAL read_only = 0; CREATE USER site_blog@'%' IDENTIFIED BY 'secret-s'; GRANT ALL ON site_blog.* TO site_blog@'%';
-    GRANT ALL ON \`site\\_blog\\_%\`.* TO site_blog@'%'; CREATE DATABASE site_blog; CREATE TABLE site_blog.old (id int PRIMARY KEY);
-    INSERT INTO site_blog.old VALUES (1)`,
+    GRANT ALL ON \`site\\_blog\\_%\`.* TO site_blog@'%'; CREATE USER site_blog_copy@'%' IDENTIFIED BY 'secret-c';
+    GRANT SELECT ON \`site\\_blog\\_%\`.* TO site_blog_copy@'%'; GRANT ${copyPrivileges} ON \`site\\_blog\\_nonet\\_%\`.* TO site_blog_copy@'%';
+    SET GLOBAL log_bin_trust_function_creators = 1; ${firstDatabase}`,
   );
   const web = openWebMachine("blog", { host: "127.0.1.3", port });
   const services = {
@@ -118,51 +128,51 @@ export async function openImportedSite(): Promise<ImportedSite> {
   });
   const untilDark = async (work: Promise<Result>) => Promise.race([work, web.dark().then(() => "dark" as const)]);
   const databases = () => pair.sql(active, "SHOW DATABASES LIKE 'site\\_blog%'").split("\n");
-  const served = () => basename(realpathSync(join(web.files, "site")));
-  const database = () => {
-    const [, number = "0"] = /^\.site-\d+-(\d+)$/.exec(served()) ?? [];
-    return number === "0" ? "site_blog" : `site_blog_${number}`;
-  };
-  const readFiles = () => readTree(realpathSync(join(web.files, "site")));
-  const versions = () =>
-    readdirSync(web.files, { withFileTypes: true }).filter(
-      (file) => file.isDirectory() && file.name.startsWith(".site-"),
-    );
+  const live = join(web.files, "site");
+  const readFiles = () => readTree(live);
+  const versions = join(web.files, "versions");
+
+  async function serve(run: Run, name: string, only: OnlyOption): Promise<Result> {
+    const version = await run.step({ name: "version", title: "Find it", value: SiteVersion }, async (context) => ({
+      sentence: "",
+      value: await findVersion(context, cluster, site, name),
+    }));
+    return serveVersion(run, cluster, { site, version, part: narrowPart(version.part, only), done: "It is live" });
+  }
 
   return {
     web,
     pair,
     readFiles,
-    bring: (journal, archive, { isPreview = false, choice = {} } = {}) =>
+    bring: (journal, archive, { isPreview = false, choice = {}, part } = {}) =>
       untilDark(
         replaceSite(openRun(journal), cluster, site, {
           archive: { source: archive, isCopy: false, choice },
           name: archive,
           isPreview,
+          ...(part && { part }),
           command: "",
         }),
       ),
-    serve: (journal, version) => untilDark(serveStoredVersion(openRun(journal), cluster, site, version)),
-    query: (sql) => pair.sql(active, `USE ${database()}; ${sql}`),
+    serve: (journal, version, only) => untilDark(serve(openRun(journal), version, only)),
+    query: (sql) => pair.sql(active, `USE site_blog; ${sql}`),
     read() {
-      const dump = pair.on(active, `mariadb-dump --skip-comments ${database()}`);
+      const dump = pair.on(active, "mariadb-dump --skip-comments site_blog");
       return `${readFiles()}${dump.output}${dump.error}`;
     },
     findLeftovers() {
-      const names = versions().map(({ name }) => name);
-      const known = new Set(["site", "import", ...names]);
+      const names = readdirSync(versions).filter((name) => existsSync(join(versions, name, "version.json")));
       return [
-        ...readdirSync(web.files).filter((name) => !known.has(name)),
+        ...readdirSync(web.files).filter((name) => !["site", "import", "versions"].includes(name)),
         ...readdirSync(join(web.files, "import")).filter((name) => name.startsWith(".")),
         ...readdirSync(web.home, { recursive: true, encoding: "utf8" }),
-        ...databases().filter(
-          (name) => name !== "site_blog" && !names.some((version) => version.endsWith(name.slice(10))),
-        ),
+        ...databases().filter((name) => name !== "site_blog" && !names.includes(name.replace("site_blog_nonet_", ""))),
         // What an import had to say, until the next one.
       ].filter((name) => ![".my.cnf", ".import", ".import/said"].includes(name));
     },
     reset(disk) {
-      for (const name of databases()) if (name !== "site_blog") pair.sql(active, `DROP DATABASE ${name}`);
+      for (const name of databases()) pair.sql(active, `SET foreign_key_checks = 0; DROP DATABASE ${name}`);
+      pair.sql(active, firstDatabase);
       if (active === 1) waitForStandby(pair);
       web.reset({ "index.html": "old" }, disk);
     },

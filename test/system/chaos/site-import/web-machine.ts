@@ -21,6 +21,7 @@ import type { Script } from "../../../../src/core/cluster/shell.ts";
 import type { FactValues, Target } from "../../../../src/core/cluster/target.ts";
 import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { siteProgramItems } from "../../../../src/features/hosting/sites/desired/site-programs.ts";
+import { heldRequests } from "../../../../src/features/hosting/sites/ops/site-version.ts";
 import { File } from "../../../../src/cluster/machine/ops/file.ts";
 import { reveal } from "../../../../src/core/util/secret.ts";
 
@@ -52,11 +53,13 @@ export interface WebMachine {
   calls(): readonly string[];
   /** Makes the site as it was when it was added, with these files. */
   reset(files: Readonly<Record<string, string>>, disk?: SmallDisk): void;
+  /** Does what the timer of a web server does with versions each minute. */
+  runTimer(): Promise<void>;
   remove(): void;
 }
 
 /** What is counted: by them an import changes files and databases. */
-const counted = ["chmod", "cp", "find", "ln", "mariadb", "mv", "perl", "rm", "tar"];
+const counted = ["chmod", "find", "ln", "mariadb", "mv", "rm", "tar"];
 const realPath = (name: string): string => String(spawnSync("sh", ["-c", `command -v ${name}`]).stdout).trim();
 
 /** Stands before a program. Half of a dump is loaded when the power goes, and a part of an archive unpacked. */
@@ -153,10 +156,11 @@ export function openWebMachine(site: string, database: { readonly host: string; 
   put("php/own.ini", `${extensions}mysqli.default_port = ${database.port}\n`);
   put(
     `etc/nonet/sites/${site}`,
-    `DB_HOST=${database.host}\nDB_DATABASE=site_${site}\nDB_USERNAME=site_${site}\nDB_PASSWORD=secret-s\nSITE_SECRET=k\n`,
+    `DB_HOST=${database.host}\nDB_DATABASE=site_${site}\nDB_USERNAME=site_${site}\nDB_PASSWORD=secret-s\nCOPY_DB_USERNAME=site_${site}_copy\nCOPY_DB_PASSWORD=secret-c\nSITE_SECRET=k\n`,
   );
   const home = join(root, "srv/sites", site, "home");
-  const files = join(root, "srv/www/sites", site, "files");
+  const storage = join(root, "srv/www/sites", site);
+  const files = join(storage, "files");
   const env = {
     ...process.env,
     PATH: `${root}/bin:${process.env["PATH"]}`,
@@ -174,7 +178,7 @@ export function openWebMachine(site: string, database: { readonly host: string; 
 
   let isMounted = false;
   const unmount = () => {
-    if (isMounted) for (const folder of [home, files]) spawnSync("umount", ["--quiet", folder]);
+    if (isMounted) for (const folder of [home, storage]) spawnSync("umount", ["--quiet", folder]);
     isMounted = false;
   };
 
@@ -198,15 +202,18 @@ export function openWebMachine(site: string, database: { readonly host: string; 
         const values: unknown[] = [];
         for (const fact of facts) {
           // Its pages are tried elsewhere.
-          const ofPages = { "site answer": { status: 200, complaint: null }, "compiled code": 0 }[fact.name];
+          const ofPages = fact.name === "site answer" ? { status: 200, complaint: null } : undefined;
           values.push(ofPages ?? fact.parse(await run(fact.script)));
         }
         return values as FactValues<typeof facts>;
       },
       async check(items) {
         const states: (object | undefined)[] = [];
-        for (const { operation, want } of items)
-          states.push(...statesIn(operation, await run(scriptOf(operation, [want])), [want]));
+        for (const { operation, want } of items) {
+          // It has no PHP-FPM whose requests could wait.
+          if (operation.name === heldRequests.name) states.push(want);
+          else states.push(...statesIn(operation, await run(scriptOf(operation, [want])), [want]));
+        }
         return states;
       },
       async apply(differences) {
@@ -236,9 +243,9 @@ export function openWebMachine(site: string, database: { readonly host: string; 
         .filter(Boolean),
     reset(content, disk) {
       unmount();
-      for (const folder of [home, files, join(files, "../previews")]) rmSync(folder, { recursive: true, force: true });
+      for (const folder of [home, storage]) rmSync(folder, { recursive: true, force: true });
       if (disk !== undefined) {
-        const folder = { home, files }[disk.of];
+        const folder = { home, files: storage }[disk.of];
         mkdirSync(folder, { recursive: true });
         spawnSync("mount", ["-t", "tmpfs", "-o", `size=${disk.kilobytes}k,mode=0755`, "nonet-web", folder]);
         isMounted = true;
@@ -248,7 +255,13 @@ export function openWebMachine(site: string, database: { readonly host: string; 
         chownSync(folder, number, number);
       }
       put(`srv/sites/${site}/home/.my.cnf`, `[client]\nport = ${database.port}\n`);
+      mkdirSync(join(files, "versions"));
       for (const [path, text] of Object.entries(content)) put(`srv/www/sites/${site}/files/site/${path}`, text);
+      spawnSync("chown", ["-R", `${number}:${number}`, join(files, "site")]);
+    },
+    async runTimer() {
+      const timer = spawn("python3", [`${root}/usr/lib/nonet/site_versions.py`, "tidy"], { env, stdio: "inherit" });
+      await once(timer, "exit");
     },
     remove() {
       watcher.close();

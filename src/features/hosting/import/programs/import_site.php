@@ -2,7 +2,7 @@
 // Written by Nonet. Brings an existing site in, as the site's own user, with its variables:
 //   php import_site.php look INBOX KIND CHOICE
 //     fetches an archive to the disk of this machine, unpacks it there and prints what it holds as JSON. The kind is `address`, `file`
-//     (in INBOX) or `copy`; standard input says which, or is the copy. CHOICE has the paths that people chose. Changes nothing of the site.
+//     (in INBOX) or `copy`; standard input says which, or is the copy. CHOICE has the paths and the part that people chose. Changes nothing of the site.
 //   php import_site.php prepare INBOX [DATABASE [OLD NEW]]
 //     loads the dump into that database, where the address NEW takes the place of OLD, and leaves the files in INBOX as one archive: the storage unpacks it in a moment, while from
 //     here each file costs several round trips.
@@ -10,6 +10,8 @@
 //     the same for a site with a repository: of the files, only folders that its releases share, with commas between them.
 //   php import_site.php adapt FOLDER [PREFIX]
 //     has a copy of the site's files use the database that the variables name, whose tables have that prefix.
+//   php import_site.php detach DATABASE
+//     takes the foreign keys into other databases off a copy of the live database, until it goes live.
 require __DIR__ . '/fetch_archive.php';
 require __DIR__ . '/unpack_archive.php';
 require __DIR__ . '/look_at_tree.php';
@@ -56,6 +58,15 @@ function read_state(string $file): Ledger|Layout {
   return $state ?: refuse('What was looked at is not there any more. Give the command again.');
 }
 
+/** Forgets the files or the dump of an archive of which only the other was asked for. */
+function keep_chosen_part(array $found, ?string $only): array {
+  if ($only === null) return $found;
+  [$wanted, $other] = $only === 'database' ? ['database', 'site'] : ['site', 'database'];
+  if ($found[$wanted] === null && $found['choices'] === []) $found['refusal'] ??= $only === 'database' ? 'It has no dump of a database.' : 'It has no files of a site.';
+  $ofFiles = $only === 'database' ? ['layout' => null, 'unfollowed' => null, 'guarded' => null] : ['domain' => null];
+  return [...$found, ...$ofFiles, $other => null, 'account' => null, 'leftOut' => []];
+}
+
 function look(string $work, string $inbox, string $kind, array $choice): void {
   @mkdir($work, 0700);
   // An earlier version kept no ledger of what it unpacked.
@@ -74,7 +85,7 @@ function look(string $work, string $inbox, string $kind, array $choice): void {
   if (isset($choice['database'])) $choice['database'] = extract_chosen_dump($ledger, $choice['database']);
   file_put_contents("$work/ledger", serialize($ledger));
   file_put_contents("$work/notes.json", '[]');
-  $found = look_at_tree($ledger, $choice);
+  $found = keep_chosen_part(look_at_tree($ledger, $choice), $choice['only'] ?? null);
   file_put_contents("$work/layout", serialize($found['layout']));
   // The plan has only the sums.
   $entries = ['opened' => array_map(strval(...), array_keys($ledger->opened)), 'fates' => $found['fates']];
@@ -205,4 +216,5 @@ match ($part) {
   'prepare' => prepare($work, "$first/.staged", null, $argv[3] ?? null, array_slice($argv, 4)),
   'share' => prepare($work, "$first/.staged", array_filter(explode(',', $argv[3])), $argv[4] ?? null, array_slice($argv, 5)),
   'adapt' => adapt($first, $argv[3] ?? null),
+  'detach' => set_keys_aside($first),
 };

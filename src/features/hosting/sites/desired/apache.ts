@@ -13,7 +13,7 @@ import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
 import { loadedUnitItem } from "../../../../cluster/machine/ops/unit-files.ts";
 import { webUser } from "../../../../cluster/nginx/desired/nginx.ts";
 import { folderInView } from "../ops/folder-in-view.ts";
-import { siteDisk, siteFiles, siteStorage } from "../ops/site-folders.ts";
+import { siteDisk, siteFiles, siteStorage, versionsFolder } from "../ops/site-folders.ts";
 import { apacheConf, apacheFolder, apacheModules, apacheUploadConf, htaccessDirectives } from "./apache-conf.ts";
 import { apacheSchemes, locateApacheSocket } from "./apache-locations.ts";
 import { listDeniedPaths, listSharedPaths, usualUploads } from "./page-locations.ts";
@@ -67,13 +67,22 @@ function listUploadFolders(site: HostedSite): string[] {
   return roots.flatMap((root) => [...folders].map((folder) => root + folder));
 }
 
+/** The folder whose subfolders an Apache serves, and the path from each of them to its files. */
+function locateVersions(site: HostedSite, kind: ApacheKind): { readonly folder: string; readonly top: string } {
+  if (site.source !== undefined) return { folder: `${siteDisk(site)}/releases`, top: "" };
+  return kind === "preview" ? { folder: versionsFolder(site), top: "files/" } : { folder: siteFiles(site), top: "" };
+}
+
 /** The variables that `apache.conf` and `hooks.lua` read. */
 function renderSettings(site: HostedSite, kind: ApacheKind): string {
   const isStatic = site.app === "static";
+  const { folder, top } = locateVersions(site, kind);
   const settings = {
-    NONET_VERSIONS: site.source === undefined ? siteFiles(site) : `${siteDisk(site)}/releases`,
+    NONET_VERSIONS: folder,
     NONET_DENIED: listDeniedPaths(listSharedPaths(site)).join("|"),
-    NONET_UPLOADS: listUploadFolders(site).join(" "),
+    NONET_UPLOADS: listUploadFolders(site)
+      .map((uploads) => top + uploads)
+      .join(" "),
     NONET_IS_STATIC: String(isStatic),
     NONET_PHP_SOCKET: siteSocket(site, chooseSocketFolder(kind)),
     NONET_PHP_SETTINGS: `${siteDisk(site)}/home/.htaccess-php`,

@@ -1,15 +1,24 @@
 import type { Blueprint, Cluster } from "../../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
-import { siteDatabase, siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
+import { copyAccount, siteDatabase, siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import { Secret } from "../../../../core/util/secret.ts";
-import { sitePassword, siteSecret, previousSiteSecret, type ClusterSecrets } from "../../../../core/cluster/secrets.ts";
+import {
+  siteCopyPassword,
+  sitePassword,
+  siteSecret,
+  previousSiteSecret,
+  type ClusterSecrets,
+} from "../../../../core/cluster/secrets.ts";
 import { buildsAssets } from "../../../../core/settings/site-app.ts";
 import { apt } from "../../../../cluster/machine/ops/apt.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { closedFolder, directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import {
+  previewSessions,
   previewTmp,
+  siteSessions,
+  versionsFolder,
   siteCopies,
   siteDisk,
   siteFiles,
@@ -20,7 +29,7 @@ import {
   siteTmp,
 } from "../ops/site-folders.ts";
 import { followedRelease } from "../ops/site-release.ts";
-import { continuedSite, versionLink } from "../ops/site-version.ts";
+import { continuedSite, liveLink } from "../ops/live-folder.ts";
 import { groupMember, user } from "../../../../cluster/machine/ops/user.ts";
 import { contentPath } from "../../../../cluster/storage/desired/content.ts";
 import { listIniItems } from "./php-settings.ts";
@@ -50,6 +59,8 @@ function renderEnvironment({ floating }: Cluster, secrets: ClusterSecrets, site:
 DB_DATABASE=${siteDatabase(site)}
 DB_USERNAME=${siteDatabase(site)}
 DB_PASSWORD=${sitePassword(secrets, site.name).reveal()}
+COPY_DB_USERNAME=${copyAccount(site)}
+COPY_DB_PASSWORD=${siteCopyPassword(secrets, site.name).reveal()}
 SITE_SECRET=${siteSecret(secrets, site.name).reveal()}
 ${previous === undefined ? "" : `SITE_SECRET_PREVIOUS=${previous.reveal()}\n`}`);
 }
@@ -124,14 +135,22 @@ function foldersOnStorage(site: HostedSite): DesiredItem[] {
   const { name: owner } = siteUser(site);
   const storage = siteStorage(site);
   const files = siteFiles(site);
-  const link = versionLink(site);
-  const privateFolders = [`${files}/import`, `${files}/export`, `${storage}/sessions`, siteTmp(site), previewTmp(site)];
+  const link = liveLink(site);
+  const privateFolders = [
+    `${files}/import`,
+    `${files}/export`,
+    siteSessions(site),
+    siteTmp(site),
+    previewSessions(site),
+    previewTmp(site),
+  ];
   const rootFolders = [`${storage}/releases`, `${storage}/cron`, siteCopies(site)];
 
   return [
     // sshd accepts a chroot only if nobody but root can change it.
     directoryItem(storage),
     directoryItem(files),
+    directoryItem(versionsFolder(site)),
     desiredItem(continuedSite, { site: site.name, link, continued: true }),
     // The group lets nginx read the files.
     directoryItem(`${files}/${link}`, { owner, group: "www-data", mode: "0750" }),

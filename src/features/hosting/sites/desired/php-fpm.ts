@@ -1,14 +1,23 @@
 import { countWorkers, listServedSites } from "../../../../core/settings/served-site.ts";
 import type { Blueprint, Cluster, Node } from "../../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
-import { siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
+import { siteUser, versionDatabase, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { mailPrograms } from "../../mail/ops/mail.ts";
 import { folderInView } from "../ops/folder-in-view.ts";
 import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import { removedPages } from "../../traffic/ops/removed-pages.ts";
-import { pagesTmpFolder, siteDisk, siteIniFolder, siteStorage, slowRequestLog } from "../ops/site-folders.ts";
+import {
+  pagesTmpFolder,
+  previewSessions,
+  previewTmp,
+  versionsFolder,
+  siteDisk,
+  siteIniFolder,
+  siteStorage,
+  slowRequestLog,
+} from "../ops/site-folders.ts";
 import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
 import { groupMember } from "../../../../cluster/machine/ops/user.ts";
 import { loadedUnitItem } from "../../../../cluster/machine/ops/unit-files.ts";
@@ -79,15 +88,23 @@ function listIdleFiles(blueprint: Blueprint): DesiredItem[] {
   ];
 }
 
-/** @param ownSettings lines that differ between the live pool and the preview pool */
-function createHostedPool(site: HostedSite, ownSettings: string): PhpPool {
-  const environment = passedVariables.map((name) => `env[${name}] = $${name}\n`);
+/** What differs between the live pool and the preview pool of a site. */
+interface PoolKind {
+  readonly settings: string;
+  /** Lines that mount the site's folders into the sandbox. */
+  readonly mounts: string;
+  /** Values of variables, in place of those that the environment file has. */
+  readonly variables?: Readonly<Record<string, string>>;
+}
+
+function createHostedPool(site: HostedSite, { settings, mounts, variables = {} }: PoolKind): PhpPool {
+  const environment = passedVariables.map((name) => `env[${name}] = ${variables[name] ?? `$${name}`}\n`);
   return {
     name: site.name,
     user: siteUser(site).name,
     storage: siteStorage(site),
-    serviceLines: `BindPaths=${siteDisk(site)}\nEnvironmentFile=/etc/nonet/sites/${site.name}\n`,
-    settings: `${ownSettings}pm.max_requests = 5000
+    serviceLines: `${mounts}EnvironmentFile=/etc/nonet/sites/${site.name}\n`,
+    settings: `${settings}pm.max_requests = 5000
 ; For a page that starts PHP on the command line.
 env[PHP_INI_SCAN_DIR] = ":${siteIniFolder(site)}"
 ${environment.join("")}`,
@@ -99,7 +116,7 @@ const createSingleSitePool = (workersFile: string): PhpPool => ({
   name: singleSitePoolName,
   user: "www-data",
   storage: contentPath,
-  serviceLines: `InaccessiblePaths=-${contentPath}/sites\n`,
+  serviceLines: `InaccessiblePaths=-${contentPath}/sites\nBindPaths=-${contentPath}\n`,
   settings: `pm.max_children = 5
 include = ${locateIdleWorkers({ name: singleSitePoolName })}
 ${renderPoolSettings(shareTmp(singleSiteTmp))}include = ${workersFile}
@@ -111,7 +128,10 @@ function listLivePools({ sites }: Pick<Blueprint, "sites">, node: Node): PhpPool
   const hostedPools = sites.map((site) => {
     const workers = `pm.max_children = ${countWorkersOn(site, node)}\ninclude = ${locateIdleWorkers(site)}\n`;
     const slowLog = `request_slowlog_timeout = 2s\nslowlog = ${slowRequestLog(site)}\n`;
-    return createHostedPool(site, workers + slowLog + renderPoolSettings(listPageSettings(site)));
+    return createHostedPool(site, {
+      settings: workers + slowLog + renderPoolSettings(listPageSettings(site)),
+      mounts: `BindPaths=${siteDisk(site)} -${siteStorage(site)}\n`,
+    });
   });
   return [createSingleSitePool(phpFiles(node).workers), ...hostedPools];
 }
@@ -126,9 +146,26 @@ const createLiveService = (pool: PhpPool): PhpService => ({
 
 const previewWorkers = "pm = ondemand\npm.max_children = 10\n";
 
+/**
+ * Previews can write only to the files and databases of versions. They can read the live files, because code may have stored their path.
+ * nginx names the database of each request; the default here does not exist.
+ */
+function createPreviewPool(site: HostedSite): PhpPool {
+  const writable = [versionsFolder(site), previewSessions(site), previewTmp(site)].map((folder) => `-${folder}`);
+  return createHostedPool(site, {
+    settings: previewWorkers + renderPoolSettings(listPreviewSettings(site)),
+    mounts: `BindReadOnlyPaths=${siteDisk(site)} -${siteStorage(site)}\nBindPaths=${writable.join(" ")}\n`,
+    variables: {
+      DB_DATABASE: versionDatabase(site, "unknown"),
+      DB_USERNAME: "$COPY_DB_USERNAME",
+      DB_PASSWORD: "$COPY_DB_PASSWORD",
+    },
+  });
+}
+
 /** A preview can reach only the database: mail, payment and other services would mistake it for the live site. */
 const createPreviewService = (site: HostedSite, databaseAddress: string): PhpService => ({
-  pool: createHostedPool(site, previewWorkers + renderPoolSettings(listPreviewSettings(site))),
+  pool: createPreviewPool(site),
   name: `site-${site.name}-preview`,
   socket: siteSocket(site, previewSockets),
   unitLines: `PartOf=site-${site.name}-pages.service\n`,
@@ -166,8 +203,7 @@ ${unitLines}[Service]
 Type=notify
 User=${pool.user}
 Slice=sites-${pool.name}.slice
-${pool.serviceLines}${serviceLines}BindPaths=-${pool.storage}
-StateDirectory=${pagesTmpFolder}/${name}
+${pool.serviceLines}${serviceLines}StateDirectory=${pagesTmpFolder}/${name}
 StateDirectoryMode=0700
 BindPaths=/var/lib/${pagesTmpFolder}/${name}:/tmp
 ExecStartPre=-/usr/bin/find /var/lib/${pagesTmpFolder}/${name} -mindepth 1 -delete

@@ -2,7 +2,14 @@ import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
-import { siteIniFolder, siteStorage, locateSiteProgram, previewTmp, siteTmp } from "../ops/site-folders.ts";
+import {
+  siteIniFolder,
+  siteSessions,
+  locateSiteProgram,
+  previewSessions,
+  previewTmp,
+  siteTmp,
+} from "../ops/site-folders.ts";
 import { toPhpValue } from "./php-value.ts";
 
 /** Values by their names in `php.ini`. */
@@ -28,7 +35,7 @@ function completeSettings(site: HostedSite, defaults: PhpSettings, paths: readon
   const own = Object.fromEntries(Object.entries(site.php).map(([name, value]) => [name, toPhpValue(name, value)]));
   const allowed = own["open_basedir"];
   return {
-    "session.save_path": `${siteStorage(site)}/sessions`,
+    "session.save_path": siteSessions(site),
     // Debian's own timer does not know that folder.
     "session.gc_probability": 1,
     "session.gc_divisor": 1000,
@@ -41,11 +48,16 @@ function completeSettings(site: HostedSite, defaults: PhpSettings, paths: readon
 export const listPageSettings = (site: HostedSite): PhpSettings =>
   completeSettings(site, shareTmp(siteTmp(site)), [siteTmp(site)]);
 
-/** Previews have a temporary folder of their own, so that their locks and caches do not reach the live site. */
+/** Previews have sessions and a temporary folder of their own, whatever the site's settings say: those of the live site are read-only there. */
 export function listPreviewSettings(site: HostedSite): PhpSettings {
   const banner = locateSiteProgram("mark_preview.php");
   const tmp = previewTmp(site);
-  return completeSettings(site, { ...shareTmp(tmp), auto_prepend_file: banner }, [tmp, banner]);
+  return {
+    ...completeSettings(site, { auto_prepend_file: banner }, [tmp, banner]),
+    ...shareTmp(tmp),
+    "session.save_handler": "files",
+    "session.save_path": previewSessions(site),
+  };
 }
 
 const formatValue = (value: PhpSettings[string]): string => `"${typeof value === "boolean" ? Number(value) : value}"`;

@@ -1,10 +1,8 @@
-import { siteDatabase, type HostedSite } from "../../../../core/settings/hosted-site.ts";
+import { siteDatabase, versionDatabase, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { dayMs } from "../../../../core/util/time-units.ts";
 import { siteDisk, locateSiteProgram, sitesDisk, sitesStorage, siteStorage } from "../ops/site-folders.ts";
-import { compilerPath } from "../ops/facts/compiled-code.ts";
 import { previewCookie } from "../ops/site-version.ts";
-import { passToPhp } from "./page-locations.ts";
-import { previewSockets, siteSocket } from "./php-fpm.ts";
+import { previewSockets } from "./php-fpm.ts";
 
 const previewCookieSeconds = (7 * dayMs) / 1000;
 const copyCookieSeconds = (14 * dayMs) / 1000;
@@ -38,19 +36,20 @@ export const versionMaps = `  map $cookie_${previewCookie} $preview {
     default preview;
     "" pages;
   }
-  # The folder of a version, or of a release that goes with it, says which database belongs to it.
+  # The folder of a version, or of a release that goes with it, says which database belongs to it. So does a numbered live folder.
   map $real_root $version_database {
     default "";
-    "~^(?:${sitesStorage}|${sitesDisk})/(?<version_site>[a-z0-9]+)/(?:files|releases)/[\\d-]*\\.site-\\d+-(?<version_number>\\d{14})(?:/|$)" ${siteDatabase({ name: "" })}\${version_site}_$version_number;
+    "~^(?:${sitesStorage}|${sitesDisk})/(?<version_site>[a-z0-9]+)/(?:files/versions/|releases/[\\d-]*\\.version-)(?<version_number>\\d{14})(?:/|$)" ${versionDatabase({ name: "${version_site}" }, "$version_number")};
+    "~^(?:${sitesStorage}|${sitesDisk})/(?<version_site>[a-z0-9]+)/(?:files|releases)/[\\d-]*\\.site-\\d+-(?<version_number>\\d{14})(?:/|$)" ${siteDatabase({ name: "${version_site}" })}_$version_number;
   }
 `;
 
-/** Directive that passes the version's database to PHP, if it is not the site's original one. */
-export const versionDatabase = "      fastcgi_param DB_DATABASE $version_database if_not_empty;\n";
+/** Directive that passes that database to PHP, if it is not the site's original one. */
+export const passDatabase = "      fastcgi_param DB_DATABASE $version_database if_not_empty;\n";
 
 /**
- * Folder of the version that a request gets. A release is on the web server's local disk, and is tied to one version of
- * the shared folders.
+ * Folder of the version that a request gets. A release is on the web server's local disk, and is tied to one set of
+ * shared folders.
  */
 export const versionRoot = (site: Pick<HostedSite, "name" | "source">): string =>
   site.source === undefined ? `${siteStorage(site)}/$version_folder` : `${siteDisk(site)}/$release_folder`;
@@ -75,7 +74,7 @@ export const expiredPreviewDirectives = `    set $ended $preview;
     }
 `;
 
-/** nginx locations for previews, copies and warming OPcache. */
+/** nginx locations for previews and test copies. */
 export function versionLocations(site: Pick<HostedSite, "name" | "source">): string {
   const siteFolder = site.source === undefined ? siteStorage(site) : siteDisk(site);
   return `    add_header X-Robots-Tag $robots always;
@@ -105,11 +104,6 @@ export function versionLocations(site: Pick<HostedSite, "name" | "source">): str
     location ~ "^${previewPath("([0-9a-f]{32})").replaceAll(".", "\\.")}$" {
       ${setPreviewCookie("$1", previewCookieSeconds)}
       return 302 /;
-    }
-    location ~ ^${compilerPath.replace(".", "\\.")}(${previewSockets})?$ {
-      allow 127.0.0.1;
-      deny all;
-      ${passToPhp(siteSocket(site, "$1"), locateSiteProgram("compile_code.php"))}
     }
 `;
 }

@@ -4,7 +4,7 @@ import { runScript, sh } from "../../../../core/cluster/shell.ts";
 import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
 import { CopyName } from "./site-copy.ts";
 import { copiesBeside } from "./site-folders.ts";
-import { onStorage, testInFolder } from "./site-version.ts";
+import { onStorage, testInFolder } from "./live-folder.ts";
 
 const RemovedCopy = z.strictObject({ site: SiteName, files: onStorage.files, name: CopyName, removed: z.boolean() });
 

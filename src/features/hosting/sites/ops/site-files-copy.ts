@@ -7,7 +7,7 @@ import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
 import { deleteOrphanedDumps } from "./further-dumps.ts";
 import { CopyName } from "./site-copy.ts";
 import { copiesBeside } from "./site-folders.ts";
-import { onStorage, testInFolder } from "./site-version.ts";
+import { onStorage, testInFolder } from "./live-folder.ts";
 import { watchProgress } from "../../../../cluster/machine/ops/watch-progress.ts";
 
 const copySiteFiles = readShellFunctions("features/hosting/sites/programs/shell/copy_site_files.sh");

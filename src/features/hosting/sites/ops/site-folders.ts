@@ -29,6 +29,12 @@ export const pagesTmpFolder = "nonet-tmp";
 export const siteTmp = (site: NamedSite): string => `${siteStorage(site)}/tmp`;
 /** The same for its previews and test copies. */
 export const previewTmp = (site: NamedSite): string => `${siteStorage(site)}/preview-tmp`;
+/** PHP's sessions of the live site, and those of its previews and test copies. */
+export const siteSessions = (site: NamedSite): string => `${siteStorage(site)}/sessions`;
+export const previewSessions = (site: NamedSite): string => `${siteStorage(site)}/preview-sessions`;
+
+/** Folder with the versions of a site that are not live. SFTP users see it, so that they can change a test copy. */
+export const versionsFolder = (site: NamedSite): string => `${siteFiles(site)}/versions`;
 
 /** Folder with a subfolder for each site, whose `.ini` file has the site's settings for PHP on the command line. */
 export const sitesIniFolder = "/etc/nonet/php";

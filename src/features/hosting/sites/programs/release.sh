@@ -10,9 +10,17 @@ code=/srv/sites
 # A web server that looked for a folder before it was there goes on not to see it for half a minute (nfs(5), lookupcache).
 look_anew() { stat --cached=never -- "$storage" "$storage/$1" "$storage/$1/releases" "$storage/$1/files" >/dev/null 2>&1 || true; }
 
-# Files that releases share and the database belong together, and `.site-VERSION-DATABASE` names both: the release has that name behind its
-# own. Before the first import it has none.
+# A release is unpacked once for each set of shared files and database, and has a suffix that names them: `.version-VERSION` for a preview,
+# and for the live site none, or the name of its numbered folder (see live-folder.ts).
 version_of() { readlink "$storage/$1/files/shared" || true; }
+
+# Prints the shared files that go with a suffix: locate_files SITE SUFFIX
+locate_files() {
+  case $2 in
+    .version-*) echo "$storage/$1/files/versions/${2#*-}/files" ;;
+    *) echo "$storage/$1/files/$2" ;;
+  esac
+}
 
 # Puts secrets of a site in the place of what a build or an earlier password left in its code: exchange SITE FILE-OF-OLD-ONES FOLDER
 exchange() {
@@ -45,8 +53,9 @@ unpack() {
   # Its PHP reads what it runs, and cannot change it.
   chmod -R u=rwX,go=rX "$target.new"
   # It was built with these in the place of secrets.
-  cat >"$target.old" <<'END'
-DB_PASSWORD=NONET-STANDS-HERE-FOR-THE-DATABASE-PASSWORD
+  case $version in .version-*) account=COPY_ ;; *) account= ;; esac
+  cat >"$target.old" <<END
+${account}DB_PASSWORD=NONET-STANDS-HERE-FOR-THE-DATABASE-PASSWORD
 SITE_SECRET=NONET-STANDS-HERE-FOR-THE-SECRET-OF-A-SITE-
 END
   exchange "$1" "$target.old" "$target.new"
@@ -76,20 +85,24 @@ END
   [ -e "$code/$1/releases/$2" ] || ln -sfn "$2$version" "$code/$1/releases/$2"
 }
 
-# Has a release use the files of a version, and its database also where its code names one.
+# Has a release use the files that go with a suffix, and their database and account also where its code names them: connect SITE FOLDER SUFFIX
 connect() {
   find "$2" -type l -lname "$storage/$1/files/shared/*" -exec sh -euc '
-    files=$0 user=$1 version=$2
+    shared=$0 user=$1 files=$2
     shift 2
     for link; do
-      folder=$files/$version/$(readlink "$link" | cut -c "$((${#files} + 9))-")
+      folder=$files/$(readlink "$link" | cut -c "$((${#shared} + 2))-")
       [ ! -d "$link" ] || runuser -u "$user" -- mkdir -p "$folder"
       ln -sfn "$folder" "$link"
-    done' "$storage/$1/files" "site-$1" "$3" {} +
-  database=site_$1
-  [ "${3##*-}" = 0 ] || database=${database}_${3##*-}
-  grep -rlZIF "site_$1" "$2" |
-    xargs -0r sed -i -E "s/((database|dbname|db_name|db)\\W{1,8})site_$1(_[0-9]{14})?\\b/\\1$database/Ig"
+    done' "$storage/$1/files/shared" "site-$1" "$(locate_files "$1" "$3")" {} +
+  case $3 in
+    .version-*) database=site_$1_nonet_${3#*-} account=site_$1_copy ;;
+    *-0) database=site_$1 account=site_$1 ;;
+    *) database=site_$1_${3##*-} account=site_$1 ;;
+  esac
+  grep -rlZIF "site_$1" "$2" | xargs -0r sed -i -E \
+    -e "s/((user|username)\\W{1,8})site_$1\\b/\\1$account/Ig" \
+    -e "s/((database|dbname|db_name|db)\\W{1,8})site_$1(_[0-9]{14})?\\b/\\1$database/Ig"
 }
 
 # What a release wrote down of passwords follows when they are exchanged.
@@ -126,13 +139,14 @@ follow() {
   # Versions that wait are seen with the code of today.
   for link in "$storage/$1/previews"/*; do
     [ -L "$link" ] || continue
-    version=$(basename "$(readlink "$link")")
+    version=$(readlink "$link")
+    case $version in ../files/versions/*) version=.version-$(basename "${version%/files}") ;; *) continue ;; esac
     unpack "$1" "$release" "$version"
     ln -sfn "../releases/$release$version" "$code/$1/previews/${link##*/}"
   done
   for link in "$code/$1/previews"/*; do
     if [ -L "$storage/$1/previews/${link##*/}" ] || [ ! -L "$link" ]; then continue; fi
-    # Visitors get it now, or nobody wants it.
+    # Its version has gone live, or has expired.
     [ "$(realpath "$link")" = "$(realpath "$code/$1/current")" ] || rm -rf "$(realpath "$link")"
     rm "$link"
   done
@@ -151,7 +165,7 @@ serve() {
   for old in "$code/$1/releases"/*; do
     name=${old##*/}
     case $name in *.*) version=.${name#*.} ;; *) version= ;; esac
-    if [ ! -e "$storage/$1/releases/${name%%.*}.tar.gz" ] || [ ! -d "$storage/$1/files/$version" ]; then rm -rf "$old"; fi
+    if [ ! -e "$storage/$1/releases/${name%%.*}.tar.gz" ] || [ ! -d "$(locate_files "$1" "$version")" ]; then rm -rf "$old"; fi
   done
 }
 
@@ -164,17 +178,7 @@ if [ $# -eq 1 ]; then
   # What was made before something was replaced or deleted, and what people took along. Deeper down lie the copied files of sites.
   find "$storage/.copies" "$storage"/*/files/export -maxdepth 2 -name '*.gz' -mtime +30 -delete 2>/dev/null || true
   find "$storage/.copies" -mindepth 2 -maxdepth 2 -type d \( -name 'before-*' -mtime +30 -o -name 'restored-*' -ctime +30 \) -exec rm -rf {} + 2>/dev/null || true
-  # What visitors got before an import, and what waited in vain; a switch touches what it leaves.
-  find "$storage"/*/files -maxdepth 1 -name '.site-*' -type d -ctime +30 2>/dev/null | while read -r folder; do
-    site=${folder#"$storage/"}
-    /usr/lib/nonet/forget_version "${site%%/*}" "$(basename "$folder")" </dev/null || true
-  done
-  # A copy for trying out has this link until visitors get it.
-  find "$storage"/*/previews -maxdepth 1 -name 'copy-*' -type l -mtime +13 2>/dev/null | while read -r link; do
-    site=${link#"$storage/"}
-    /usr/lib/nonet/forget_version "${site%%/*}" "$(basename "$(readlink "$link")")" </dev/null || true
-  done
-  find "$storage"/*/files -maxdepth 1 -name '.part-*' -mtime +1 -exec rm -rf {} + 2>/dev/null || true
+  python3 -IBS /usr/lib/nonet/site_versions.py tidy || result=1
   find "$code"/*/home/.import -maxdepth 0 -mtime +1 -exec rm -rf {} + 2>/dev/null || true
   for unit in $(systemctl list-units --no-legend --plain 'site-*-worker-*.service' 2>/dev/null | cut -d ' ' -f 1); do
     # `site-shop-worker-1-2.service` is kept by a line of cron, as long as the site has it.

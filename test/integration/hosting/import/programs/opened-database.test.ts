@@ -221,7 +221,7 @@ describe.runIf(present("php") && present("mariadbd"))("an imported site", { time
     [
       "the former database of this site",
       { ...library, "config.ini": "host = 127.0.1.1\nuser = site_shop\npass = secret-s\nname = site_shop\n" },
-      "but site_shop, the database of another version of this site (named in config.ini, line 4)",
+      "but site_shop, the database of the live site or of another version (named in config.ini, line 4)",
     ],
     [
       "SQLite by Laravel",
@@ -288,7 +288,7 @@ describe.runIf(present("php"))("the code of a release", { timeout: 120_000 }, ()
     const page = `<?php\nnew mysqli(${variables.replace("getenv('DB_DATABASE')", "'site_shop'")});`;
     const { code, said } = ask(createFolder({ "public/index.php": page }));
     expect(said).toContain(
-      "site_shop, the database of another version of this site (opened in public/index.php, line 2)",
+      "site_shop, the database of the live site or of another version (opened in public/index.php, line 2)",
     );
     expect(code).toBe(1);
   });

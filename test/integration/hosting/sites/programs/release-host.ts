@@ -107,6 +107,7 @@ export function setUpReleases(): void {
     build_assets: "features/hosting/sites/programs/build_assets.sh",
     run_once: "features/hosting/sites/programs/run_once.sh",
     keep_worker: "features/hosting/sites/programs/keep_worker.sh",
+    "site_versions.py": "features/hosting/sites/programs/site_versions.py",
     in_site: "features/hosting/sites/programs/in_site.sh",
   };
   for (const [name, file] of Object.entries(programs)) {

@@ -9,7 +9,7 @@ import { present } from "../../../../harness/rendered-files.ts";
 import { addSite } from "../../../../harness/database/site-on-pair.ts";
 import { filledDatabases, storedContent } from "../../../../../src/features/hosting/sites/ops/facts/site-content.ts";
 
-const empty = { hasRelease: false, hasFiles: false, versions: [] };
+const empty = { hasRelease: false, hasFiles: false, hasImport: false, databases: [] };
 const version = ".site-20270104120000-0";
 
 /** Reads the fact from a folder in place of the storage. Paths that end with a slash are folders. */
@@ -32,6 +32,8 @@ test.each([
   [["files/site/.htaccess"], { hasFiles: true }],
   [["files/shared/wp-content/uploads/a.png"], { hasFiles: true }],
   [["release"], { hasRelease: true }],
+  [["files/versions/20270104120000/files/index.php"], {}],
+  [["files/versions/20270104120000/switch.json"], { hasImport: true }],
 ])("a site with %j has %j", (paths, found) => {
   expect(readStorage(paths)).toEqual({ ...empty, ...found });
 });
@@ -40,7 +42,8 @@ test("the files of the live version count", () => {
   expect(readStorage([`files/${version}/index.php`], { link: version })).toEqual({
     ...empty,
     hasFiles: true,
-    versions: [{ name: "20270104120000", database: "0" }],
+    hasImport: true,
+    databases: ["site_shop"],
   });
 });
 

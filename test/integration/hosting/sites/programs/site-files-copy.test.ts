@@ -18,7 +18,7 @@ import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { siteUser } from "../../../../../src/core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../../../src/core/cluster/operation.ts";
 import { copiedFiles } from "../../../../../src/features/hosting/sites/ops/site-files-copy.ts";
-import { preparedVersion } from "../../../../../src/features/hosting/sites/ops/site-version.ts";
+import { stagedFiles } from "../../../../../src/features/hosting/sites/ops/staged-files.ts";
 import { scriptOf, statesIn } from "../../../../harness/nodes/read-state.ts";
 
 const { number } = siteUser({ name: "shop" });
@@ -69,10 +69,9 @@ describe.runIf(process.getuid?.() === 0)("files of a site", () => {
     // In the same place on the disk, where a link to it would show the change.
     writeFileSync(join(files(), "shared/notes.txt"), "overwritten");
     rmSync(join(files(), "shared/uploads"), { recursive: true });
-    const version = { name: "20261221090000", database: "20261221090000" };
-    const restored = { isCopy: true, copy: "before-2026-12-21-083112", isStaged: false, whole: [], prepared: true };
-    converge(desiredItem(preparedVersion, { ...site, files: files(), version, key: "0".repeat(32), ...restored }));
-    const folder = join(files(), ".site-20261221090000-20261221090000");
+    const restored = { version: "20261221090000", source: { kind: "copy", name: "before-2026-12-21-083112" } } as const;
+    converge(desiredItem(stagedFiles, { ...site, files: files(), key: "0".repeat(32), ...restored, staged: true }));
+    const folder = join(files(), "versions/20261221090000/files");
     expect(readFileSync(join(folder, "notes.txt"), "utf8")).toBe("old");
     expect(readFileSync(join(folder, "uploads/cat.jpg"), "utf8")).toBe("a cat");
     expect(readdirSync(join(folder, "uploads"))).toContain("a\nb");

@@ -71,6 +71,11 @@ test.runIf(present("nginx"))("programs among files that visitors bring are none,
   expect(await Promise.all(refused.map(status))).toEqual(refused.map(() => 404));
 });
 
+const listMounts = (name: string, setting: string) =>
+  [...unit(name).matchAll(new RegExp(`^${setting}=(.*)$`, "gm"))].flatMap(([, paths = ""]) =>
+    paths.split(" ").map((path) => path.replace(/^-/, "")),
+  );
+
 test("only balancers say where a visitor comes from", () => {
   const trusted = [...read("/etc/nginx/nginx.conf").matchAll(/set_real_ip_from (.+);/g)].map(([, address]) => address);
   expect(trusted).toEqual(nodesWith(cluster, "lb").map(({ privateIp }) => privateIp));
@@ -88,13 +93,23 @@ test("PHP of each site, also of the single one, has processes of its own and ans
   // The single site has the whole storage but for what belongs to others.
   expect(unit("site-single_site-pages.service")).toContain("\nInaccessiblePaths=-/srv/www/sites\n");
   for (const name of ["blog", "shop"]) {
-    const seen = [...unit(`site-${name}-pages.service`).matchAll(/^BindPaths=-?(.*)$/gm)].map(([, path]) => path);
-    expect(seen).toEqual([
+    expect(listMounts(`site-${name}-pages.service`, "BindPaths")).toEqual([
       `/srv/sites/${name}`,
       `/srv/www/sites/${name}`,
       `/var/lib/nonet-tmp/site-${name}-pages:/tmp`,
     ]);
   }
+});
+
+test("a preview can write to the versions of its site, and not to what is live", () => {
+  const storage = "/srv/www/sites/blog";
+  expect(listMounts("site-blog-preview.service", "BindReadOnlyPaths")).toContain(storage);
+  expect(listMounts("site-blog-preview.service", "BindPaths")).toEqual([
+    `${storage}/files/versions`,
+    `${storage}/preview-sessions`,
+    `${storage}/preview-tmp`,
+    "/var/lib/nonet-tmp/site-blog-preview:/tmp",
+  ]);
 });
 
 test("what runs for a site sees neither temporary files, memory and processes of others, nor their folders", () => {

@@ -23,13 +23,9 @@ import { desiredItem } from "../../../../../src/core/cluster/operation.ts";
 import { contentPath } from "../../../../../src/cluster/storage/desired/content.ts";
 import { copyFormPath, previewPath } from "../../../../../src/features/hosting/sites/desired/site-versions.ts";
 import { followedRelease } from "../../../../../src/features/hosting/sites/ops/site-release.ts";
-import {
-  continuedSite,
-  preparedVersion,
-  previewCookie,
-  servedVersion,
-  siteVersions,
-} from "../../../../../src/features/hosting/sites/ops/site-version.ts";
+import { previewCookie } from "../../../../../src/features/hosting/sites/ops/site-version.ts";
+import { stagedFiles } from "../../../../../src/features/hosting/sites/ops/staged-files.ts";
+import { continuedSite } from "../../../../../src/features/hosting/sites/ops/live-folder.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { scriptOf, statesIn } from "../../../../harness/nodes/read-state.ts";
 import { present } from "../../../../harness/rendered-files.ts";
@@ -39,10 +35,9 @@ const { source: _, ...blog } = aSite("blog");
 const shop = { ...aSite("shop"), shared: ["storage"] };
 const host = "blog.example.org";
 const page =
-  "<?php echo json_encode([trim(file_get_contents('name.txt')), getenv('DB_DATABASE'), $_SERVER['DB_DATABASE']]);";
+  "<?php echo json_encode([trim(file_get_contents('name.txt')), getenv('DB_DATABASE'), getenv('DB_USERNAME'), basename(session_save_path())]);";
 const first = "20261222100000";
 const second = "20261222110000";
-const third = "20261222120000";
 const key = "0123456789abcdef0123456789abcdef";
 
 /** Brings this machine to a wanted state, as a node with its content in a folder; returns whether something differed. */
@@ -61,96 +56,67 @@ function converge({ operation, want }: DesiredItem, content = contentPath): bool
 }
 
 describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8.2"))("versions of a site", () => {
-  test("change places at one moment, files and database together, and back", { timeout: 240_000 }, async () => {
-    const { folder, visit } = await startWeb(aCluster({ sites: [blog] }), null);
-    chmodSync(folder, 0o755);
-    startPools(folder, blog);
-    const { number } = siteUser(blog);
-    const files = join(folder, "content/sites/blog/files");
-    const write = (place: string, name: string) => {
-      mkdirSync(place, { recursive: true });
-      writeFileSync(join(place, "index.php"), page);
-      writeFileSync(join(place, "name.txt"), name);
-    };
-    write(join(files, "site"), "old");
-    chownSync(join(files, "site"), number, number);
-    const ask = async (headers: object = {}) => {
-      const { status, text } = await visit("/", { host, ...headers });
-      return status === 200 ? (JSON.parse(text) as unknown) : status;
-    };
-    await expect.poll(() => ask().catch(String)).toEqual(["old", "site_blog", "site_blog"]);
+  test(
+    "have their own files, database, account and sessions, and only those with the key get them",
+    { timeout: 240_000 },
+    async () => {
+      const { folder, visit } = await startWeb(aCluster({ sites: [blog] }), null);
+      chmodSync(folder, 0o755);
+      startPools(folder, blog);
+      const { number } = siteUser(blog);
+      const files = join(folder, "content/sites/blog/files");
+      const write = (place: string, name: string) => {
+        mkdirSync(place, { recursive: true });
+        writeFileSync(join(place, "index.php"), page);
+        writeFileSync(join(place, "name.txt"), name);
+      };
+      write(join(files, "site"), "old");
+      chownSync(join(files, "site"), number, number);
+      const ask = async (headers: object = {}) => {
+        const { status, text } = await visit("/", { host, ...headers });
+        return status === 200 ? (JSON.parse(text) as unknown) : status;
+      };
+      const live = ["old", "site_blog", "site_blog", "sessions"];
+      await expect.poll(() => ask().catch(String)).toEqual(live);
 
-    const version = { name: second, database: second };
-    const staged = join(files, "import/.staged");
-    write(join(folder, "new"), "new");
-    mkdirSync(staged, { recursive: true });
-    spawnSync("tar", ["-cf", join(staged, "files.tar"), "-C", join(folder, "new"), "."]);
-    for (const path of ["import", "import/.staged"]) chownSync(join(files, path), number, number);
-    const prepared = desiredItem(preparedVersion, {
-      site: "blog",
-      link: "site",
-      files,
-      version,
-      isCopy: false,
-      isStaged: true,
-      whole: [],
-      key,
-      prepared: true,
-    });
-    expect([converge(prepared), converge(prepared)]).toEqual([true, false]);
+      const staged = join(files, "import/.staged");
+      write(join(folder, "new"), "new");
+      mkdirSync(staged, { recursive: true });
+      spawnSync("tar", ["-cf", join(staged, "files.tar"), "-C", join(folder, "new"), "."]);
+      for (const path of ["import", "import/.staged"]) chownSync(join(files, path), number, number);
+      const archive = { version: second, source: { kind: "archive" }, key, staged: true } as const;
+      const prepared = desiredItem(stagedFiles, { site: "blog", link: "site", files, ...archive });
+      expect([converge(prepared), converge(prepared)]).toEqual([true, false]);
 
-    // Who has the link sees the new site, and others the old one.
-    const { headers } = await visit(previewPath(key), { host });
-    expect(headers).toMatchObject({ location: expect.stringMatching(/\/$/) });
-    const cookie = String(headers["set-cookie"]).split(";", 1).join("");
-    expect(cookie).toBe(`${previewCookie}=${key}`);
-    expect(await ask({ cookie })).toEqual(["new", `site_blog_${second}`, `site_blog_${second}`]);
-    expect(await ask()).toEqual(["old", "site_blog", "site_blog"]);
+      // Who has the link sees the new site, and others the old one.
+      const { headers } = await visit(previewPath(key), { host });
+      expect(headers).toMatchObject({ location: expect.stringMatching(/\/$/) });
+      const cookie = String(headers["set-cookie"]).split(";", 1).join("");
+      expect(cookie).toBe(`${previewCookie}=${key}`);
+      expect(await ask({ cookie })).toEqual(["new", `site_blog_nonet_${second}`, "site_blog_copy", "preview-sessions"]);
+      expect(await ask()).toEqual(live);
 
-    // The form of a copy takes the same key as its password.
-    const open = async (password: string) => {
-      const answer = await visit(`${copyFormPath}/open`, { host, "x-password": password });
-      return [answer.status, answer.headers["set-cookie"]?.[0]?.split(";")[0]];
-    };
-    expect((await visit(copyFormPath, { host })).text).toContain("Open a copy of this site");
-    expect(await open(key)).toEqual([204, cookie]);
-    for (const wrong of ["0".repeat(32), "", ".", "..", `${key}/.`])
-      expect(await open(wrong)).toEqual([403, undefined]);
+      // The form of a copy takes the same key as its password.
+      const open = async (password: string) => {
+        const answer = await visit(`${copyFormPath}/open`, { host, "x-password": password });
+        return [answer.status, answer.headers["set-cookie"]?.[0]?.split(";")[0]];
+      };
+      expect((await visit(copyFormPath, { host })).text).toContain("Open a copy of this site");
+      expect(await open(key)).toEqual([204, cookie]);
+      for (const wrong of ["0".repeat(32), "", ".", "..", `${key}/.`])
+        expect(await open(wrong)).toEqual([403, undefined]);
 
-    const serve = (name: string, database: string) =>
-      desiredItem(servedVersion, {
-        site: "blog",
-        link: "site",
-        files,
-        version: { name, database },
-        before: first,
-        served: true,
-      });
-    expect([converge(serve(second, second)), converge(serve(second, second))]).toEqual([true, false]);
-    expect(await ask()).toEqual(["new", `site_blog_${second}`, `site_blog_${second}`]);
-    // Nobody goes on seeing it as a version that waits: its PHP reaches nothing but the database.
-    const ended = await visit("/", { host, cookie });
-    expect([ended.status, String(ended.headers["set-cookie"])]).toEqual([302, expect.stringContaining("Max-Age=0")]);
+      // A preview that has ended gives its cookie up.
+      rmSync(join(files, "../previews", key));
+      const ended = await visit("/", { host, cookie });
+      expect([ended.status, String(ended.headers["set-cookie"])]).toEqual([302, expect.stringContaining("Max-Age=0")]);
 
-    // Files alone go on with the database that the site has.
-    const copy = { site: "blog", link: "site", files, version: { name: third, database: second } } as const;
-    converge(desiredItem(preparedVersion, { ...copy, isCopy: true, isStaged: false, whole: [], key, prepared: true }));
-    converge(serve(third, second));
-    expect(await ask()).toEqual(["new", `site_blog_${second}`, `site_blog_${second}`]);
-    converge(serve(first, "0"));
-    expect(await ask()).toEqual(["old", "site_blog", "site_blog"]);
-    expect(readFileSync(join(files, "site/name.txt"), "utf8")).toBe("old");
-    const seen = spawnSync("sh", ["-c", siteVersions(blog).script.replaceAll("/srv/www", join(folder, "content"))]);
-    expect(siteVersions(blog).parse(String(seen.stdout))).toEqual({
-      served: { name: first, database: "0" },
-      kept: [
-        { name: first, database: "0" },
-        { name: second, database: second },
-        { name: third, database: second },
-      ],
-    });
-    expect(readdirSync(files).toSorted()).toHaveLength(5);
-  });
+      // A site that 0.4.0 has imported keeps its numbered folder and database.
+      renameSync(join(files, "site"), join(files, `.site-${second}-${first}`));
+      symlinkSync(`.site-${second}-${first}`, join(files, "site"));
+      await expect.poll(ask).toEqual(["old", `site_blog_${first}`, "site_blog", "sessions"]);
+    },
+  );
 
   test(
     "go with the code of a site that has a repository, so no page has files of one and data of another",
@@ -172,7 +138,12 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
       put(join(files, "shared/private/notes.txt"), "a person's");
       spawnSync("chown", ["-R", `${number}:${number}`, join(files, "shared")]);
       put(join(code, "public/index.php"), page.replace("name.txt", "../storage/name.txt"));
-      put(join(code, "config.php"), `<?php return ['database' => 'site_shop', 'username' => 'site_shop'];`);
+      const formatConfig = (database: string, user: string, password: string) =>
+        `<?php return ['database' => '${database}', 'username' => '${user}', 'password' => '${password}'];`;
+      put(
+        join(code, "config.php"),
+        formatConfig("site_shop", "site_shop", "NONET-STANDS-HERE-FOR-THE-DATABASE-PASSWORD"),
+      );
       symlinkSync(join(files, "shared/storage"), join(code, "storage"));
       symlinkSync("../storage", join(code, "public/storage"));
       for (const path of [join(storage, "releases"), join(disk, "releases"), join(disk, "previews")])
@@ -180,7 +151,7 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
       const release = "2026-12-21-100000";
       spawnSync("tar", ["-czf", join(storage, `releases/${release}.tar.gz`), "-C", code, "."]);
       put(join(storage, "release"), `${release}\n`);
-      put(join(folder, "variables/shop"), "DB_PASSWORD=secret\n");
+      put(join(folder, "variables/shop"), "DB_PASSWORD=secret\nCOPY_DB_PASSWORD=other\n");
       const own = (text: string) =>
         [
           ["/srv/www", join(folder, "content")],
@@ -205,47 +176,34 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
       };
       follow();
       const old = ["old", "site_shop", "old"];
-      const fresh = ["new", `site_shop_${second}`, "new"];
+      const fresh = ["new", `site_shop_nonet_${second}`, "new"];
       await expect.poll(() => ask().catch(String)).toEqual(old);
 
-      const version = { name: second, database: second };
       put(join(folder, "new/storage/name.txt"), "new");
       mkdirSync(join(files, "import/.staged"), { recursive: true });
       spawnSync("tar", ["-cf", join(files, "import/.staged/files.tar"), "-C", join(folder, "new"), "storage/."]);
       for (const path of ["import", "import/.staged"]) chownSync(join(files, path), number, number);
-      const shared = { site: "shop", link: "shared", files } as const;
+      const state = join(files, "versions", second, "state");
+      mkdirSync(state, { recursive: true });
+      chownSync(state, number, number);
+      const source = { kind: "folders" as const, folders: ["storage", "private"] };
       converge(
-        desiredItem(preparedVersion, {
-          ...shared,
-          version,
-          isCopy: true,
-          isStaged: true,
-          whole: ["storage"],
-          key,
-          prepared: true,
-        }),
+        desiredItem(stagedFiles, { site: "shop", link: "shared", files, version: second, source, key, staged: true }),
       );
       follow();
       expect([await ask(`${previewCookie}=${key}`), await ask()]).toEqual([fresh, old]);
-      expect(readFileSync(join(files, `.site-${second}-${second}/private/notes.txt`), "utf8")).toBe("a person's");
+      expect(readFileSync(join(state, "../files/private/notes.txt"), "utf8")).toBe("a person's");
+      // Only the folder that the archive has can go live.
+      expect(readFileSync(join(state, "paths"), "utf8")).toBe("storage\0");
 
-      const serve = (name: string, database: string) =>
-        converge(desiredItem(servedVersion, { ...shared, version: { name, database }, before: first, served: true }));
-      serve(first, "0");
+      // What the build has written down leads each to its own database, with its own account.
+      const readConfig = (link: string) => readFileSync(join(disk, link, "config.php"), "utf8");
+      expect(readConfig(`previews/${key}`)).toBe(formatConfig(`site_shop_nonet_${second}`, "site_shop_copy", "other"));
+      expect(readConfig("current")).toBe(formatConfig("site_shop", "site_shop", "secret"));
+
+      rmSync(join(storage, "previews", key));
       follow();
-      expect(await ask()).toEqual(old);
-      serve(second, second);
-      // This web server has not followed yet.
-      expect(await ask()).toEqual(old);
-      follow();
-      expect(await ask()).toEqual(fresh);
-      // What the build has written down leads to the same database, with the account of the site.
-      expect(readFileSync(join(disk, "current/config.php"), "utf8")).toBe(
-        `<?php return ['database' => 'site_shop_${second}', 'username' => 'site_shop'];`,
-      );
-      serve(first, "0");
-      follow();
-      expect(await ask()).toEqual(old);
+      expect(readdirSync(join(disk, "releases"))).toEqual([release]);
     },
   );
 });

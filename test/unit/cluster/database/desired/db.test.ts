@@ -73,6 +73,14 @@ test("each site has rights on its own database only", () => {
     site: ["site.*: ALL PRIVILEGES"],
     site_shop: [String.raw`site\_shop.*: ALL PRIVILEGES`, String.raw`site\_shop\_%.*: ALL PRIVILEGES`],
     site_blog: [String.raw`site\_blog.*: ALL PRIVILEGES`, String.raw`site\_blog\_%.*: ALL PRIVILEGES`],
+    site_shop_copy: [
+      String.raw`site\_shop\_%.*: SELECT`,
+      expect.stringMatching(/^site\\_shop\\_nonet\\_%\.\*: (?!.*(?:EVENT|ALL))/),
+    ],
+    site_blog_copy: [
+      String.raw`site\_blog\_%.*: SELECT`,
+      expect.stringMatching(/^site\\_blog\\_nonet\\_%\.\*: (?!.*(?:EVENT|ALL))/),
+    ],
     replication: ["*.*: REPLICATION SLAVE", "mysql.event: SELECT"],
     monitor: ["*.*: SLAVE MONITOR"],
   });

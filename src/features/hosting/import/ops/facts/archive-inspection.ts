@@ -52,7 +52,7 @@ export const ArchiveInspection = z.object({
   choices: z.array(z.object({ what: z.enum(["site", "database"]), paths: z.array(z.string()) })).default([]),
   /** Dumps that are not loaded. */
   leftOut: z.array(z.object({ path: z.string(), why: z.string() })).default([]),
-  /** Breakdown of the archive's files; missing where the node has the programs of an earlier version of Nonet. */
+  /** Breakdown of the archive's files; missing where only a part of it is wanted. */
   account: ArchiveAccount.nullish(),
   /** Former domain of the site, if its data names one. */
   domain: z.string().nullable().default(null),
@@ -89,6 +89,8 @@ export interface ArchiveRequest {
   readonly choice: {
     readonly site?: string;
     readonly database?: string;
+    /** The only part of it that is wanted. */
+    readonly only?: "database" | "files";
     readonly domains?: readonly string[];
     /** Shared folders of a site with a repository: it takes only these from the archive. */
     readonly shared?: readonly string[];

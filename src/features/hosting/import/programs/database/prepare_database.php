@@ -3,18 +3,10 @@
 require_once __DIR__ . '/load_dump.php';
 require_once __DIR__ . '/load_exact_dump.php';
 
-/**
- * Begins anew with what an import leaves for the storage, which takes it all away in the end. Until then, `database` names the one that
- * is made: it has no version yet, so nobody else would delete it.
- */
-function clear_staged(string $staged, ?string $database = null): void {
-  $left = (string) @file_get_contents("$staged/database");
-  if (preg_match('~^site_[a-z0-9]+_(\d{14})$~', $left, $found) && glob(dirname($staged, 2) . "/.site-*-$found[1]") === []) {
-    change_databases("DROP DATABASE IF EXISTS `$left`");
-  }
+/** Begins anew with what an import leaves for the storage, which takes it all away in the end. */
+function clear_staged(string $staged): void {
   run(['rm', '-rf', $staged]);
   mkdir($staged, 0700);
-  if ($database !== null) file_put_contents("$staged/database", $database);
 }
 
 /** Returns sentences for the card; none where the archive has no dump. */
@@ -23,7 +15,7 @@ function prepare_database(string $work, array $look, string $staged, ?string $da
   $said = [];
   $exact = find_exact_dump($work, $look);
   $dump = $exact ?? filter_found($work, $look);
-  clear_staged($staged, $dump === null ? null : $database);
+  clear_staged($staged);
   if ($dump !== null) {
     create_database((string) $database);
     // What is not complete is of no use to anybody.

@@ -72,7 +72,7 @@ function name_target(ObservedConnection $connection): string {
   if ($connection->driver !== 'mysql') {
     return 'the ' . (DRIVER_NAMES[$connection->driver] ?? 'unsupported') . " database $name";
   }
-  if ($connection->is_former_database()) return "$name, the database of another version of this site";
+  if ($connection->is_former_database()) return "$name, the database of the live site or of another version";
   $database = $name === '' ? 'a database' : "the database $name";
   $host = to_printable($connection->host ?: 'localhost') . ($connection->port === 0 ? '' : ":$connection->port");
   $account = $connection->user === '' ? 'without a user' : 'as ' . to_printable($connection->user);

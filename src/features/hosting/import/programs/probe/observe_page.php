@@ -13,6 +13,11 @@ final class CallSite {
   ) {}
 }
 
+/** The name with which all databases of the site begin. */
+function name_site_database(): string {
+  return (string) preg_replace('~(?:_nonet)?_\d+$~', '', (string) getenv('DB_DATABASE'));
+}
+
 /** A connection that a page tried to open. */
 final class ObservedConnection {
   public function __construct(
@@ -53,10 +58,10 @@ final class ObservedConnection {
     return $this->has_site_account() && $this->database === getenv('DB_DATABASE');
   }
 
-  /** Whether it names the database of another version of this site. */
+  /** Whether it names the database of the live site, or of another version. */
   public function is_former_database(): bool {
-    $site = preg_quote(preg_replace('~_\d+$~', '', (string) getenv('DB_DATABASE')), '~');
-    return $this->database !== getenv('DB_DATABASE') && preg_match("~^$site(?:_\\d+)?$~", $this->database) === 1;
+    $site = preg_quote(name_site_database(), '~');
+    return $this->database !== getenv('DB_DATABASE') && preg_match("~^$site(?:(?:_nonet)?_\\d+)?$~", $this->database) === 1;
   }
 }
 

@@ -49,7 +49,11 @@ function drop_site_variables(string $rules): ?string {
 function adapt(string $folder, ?string $prefix): void {
   $changes = new FileChanges($folder);
   if ($prefix !== null) adapt_table_prefix($folder, $prefix, $changes);
-  $own = preg_quote(preg_replace('/_\d+$/', '', (string) getenv('DB_DATABASE')));
+  // The live site needs the new prefix also if only the database goes live.
+  if (($state = getenv('NONET_VERSION_STATE')) !== false && $changes->list_rewritten() !== []) {
+    file_put_contents("$state/database-paths", implode("\0", $changes->list_rewritten()));
+  }
+  $own = preg_quote(name_site_database());
   $settings = find_settings($folder, '.');
   $text = $settings === null ? '' : (string) file_get_contents("$folder/$settings");
   if (preg_match("~['\"=]{$own}(?:_\\d{14})?\\b~", $text)) adapt_settings($folder, $prefix, $changes);
@@ -73,7 +77,7 @@ function check_database(string $site, SiteOrigin $origin, FileChanges $changes):
 
 /**
  * A site may use a further database elsewhere on purpose, and a backup must come back as it was: those get a warning.
- * Writes to the database of another version would be lost with that version.
+ * A version that opens the live database would change the live site.
  */
 function must_refuse(ObservedConnection $connection, SiteAnswer $answer, SiteOrigin $origin): bool {
   if ($connection->is_former_database()) return true;

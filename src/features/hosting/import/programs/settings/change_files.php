@@ -53,6 +53,11 @@ final class FileChanges {
     if (rename($file, $target)) $this->set_aside[$this->to_path($file)] = $this->to_path($target);
   }
 
+  /** @return list<string> paths below the folder of the site */
+  public function list_rewritten(): array {
+    return $this->rewritten;
+  }
+
   public function has_changed_settings(): bool {
     return $this->rewritten !== [] || $this->created !== [];
   }

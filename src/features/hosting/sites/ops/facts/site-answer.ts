@@ -84,7 +84,7 @@ function buildLiveRequest({ domain, path }: SiteRequest, address: string, isWebS
 }
 
 const locatePreview = (key: string): LocalTarget => ({
-  folder: sh`$(basename "$(readlink ${sitesStorage}/*/previews/${key})")`,
+  folder: sh`$(basename "$(dirname "$(readlink ${sitesStorage}/*/previews/${key})")")`,
   header: sh`${`Cookie: ${previewCookie}=${key}`}`,
   address: "127.0.0.1",
 });

@@ -1,4 +1,4 @@
-import { versionLink } from "../site-version.ts";
+import { liveLink } from "../live-folder.ts";
 import type { HostedSite } from "../../../../../core/settings/hosted-site.ts";
 import { copiesBeside, siteFiles } from "../site-folders.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
@@ -15,7 +15,7 @@ export type SiteUsage = Readonly<Record<"files" | "archives" | "releases" | "ver
 export const siteUsage = (site: string, files: string): Fact<SiteUsage | null> => ({
   name: "site usage",
   script: sh`cd ${files} 2>/dev/null || exit 0
-du -skD site shared import export ../releases .site-* ${copiesBeside({ name: site })} 2>/dev/null || true`,
+du -skD site shared import export ../releases versions ${copiesBeside({ name: site })} 2>/dev/null || true`,
   parse(output) {
     const matches = [...output.matchAll(/^(\d+)\t(.+)$/gm)];
     if (matches.length === 0) return null;
@@ -27,7 +27,7 @@ du -skD site shared import export ../releases .site-* ${copiesBeside({ name: sit
       files: sumBytes(/^(?:site|shared)$/),
       archives: sumBytes(/^(?:import|export)$/),
       releases: sumBytes(/^\.\.\/releases$/),
-      versions: sumBytes(/^\.site-/),
+      versions: sumBytes(/^versions$/),
       copies: sumBytes(/\.copies/),
     };
   },
@@ -40,14 +40,18 @@ interface FileCount {
   readonly isPartial: boolean;
 }
 
-/** Number of files of the live site that were modified after a Unix time. */
-export function siteFilesSince(site: Pick<HostedSite, "name" | "source">, seconds: number): Fact<FileCount> {
-  const folder = `${siteFiles(site)}/${versionLink(site)}/`;
+/** Number of files of the live site, or below one of its paths, that were modified after a Unix time. */
+export function siteFilesSince(
+  site: Pick<HostedSite, "name" | "source">,
+  seconds: number,
+  below = "",
+): Fact<FileCount> {
+  const folder = `${siteFiles(site)}/${liveLink(site)}/${below}`;
   const since = `@${seconds}`;
   return {
     name: "site files since",
     script: sh`{
-  timeout 20 stdbuf -oL find ${folder} -ignore_readdir_race -name .nonet -prune -o -type f -newermt ${since} -printf 'file\n' 2>/dev/null || echo partial
+  [ ! -e ${folder} ] || timeout 20 stdbuf -oL find ${folder} -ignore_readdir_race -name .nonet -prune -o -type f -newermt ${since} -printf 'file\n' 2>/dev/null || echo partial
 } | uniq -c`,
     parse: (output) => ({ count: Number(/(\d+) file/.exec(output)?.[1] ?? 0), isPartial: output.includes("partial") }),
   };

@@ -5,7 +5,7 @@ import { siteDatabase, type HostedSite } from "../../../../../core/settings/host
 import { includeScript, sh, type Script } from "../../../../../core/cluster/shell.ts";
 import { copyPath } from "../site-copy.ts";
 import { siteFiles } from "../site-folders.ts";
-import { versionLink } from "../site-version.ts";
+import { liveLink } from "../live-folder.ts";
 
 /** Table that was written to; `more` is how many more rows it has than in the baseline database, if they were counted. */
 const WrittenTable = z.object({ name: z.string(), more: z.int().nullable() });
@@ -42,7 +42,7 @@ function buildScript(site: Pick<HostedSite, "name" | "source">, since: WritesSin
   return sh`(
   set -a
   . ${`/etc/nonet/sites/${site.name}`}
-  served=$(readlink ${`${siteFiles(site)}/${versionLink(site)}`})
+  served=$(readlink ${`${siteFiles(site)}/${liveLink(site)}`})
   case $served in '' | *-0) ;; *) DB_DATABASE=${siteDatabase(site)}_\${served##*-} ;; esac
   since=${includeScript(baselineTime)} || exit
   ask() {

@@ -2,12 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readNodeProgram } from "../../../../../../src/core/cluster/node-program.ts";
-import {
-  ownFiles,
-  siteDisk,
-  siteFiles,
-  siteStorage,
-} from "../../../../../../src/features/hosting/sites/ops/site-folders.ts";
+import { siteDisk, siteFiles, siteStorage } from "../../../../../../src/features/hosting/sites/ops/site-folders.ts";
 import { releaseCheckEndpoint } from "../../../../../../src/features/hosting/sites/ops/site-release.ts";
 import { previewCookie } from "../../../../../../src/features/hosting/sites/ops/site-version.ts";
 import { askPage } from "../../../../../harness/serving/load.ts";
@@ -213,21 +208,18 @@ describe.runIf(canRunApache)("sites with Apache", { timeout: 60_000 }, () => {
       expect([(await shop.ask("/get.php")).body, (await shop.ask("/paid/a.pdf")).status]).toEqual(["book", 403]);
     });
 
-    it("serves a preview by its own rules, PHP and database, and follows a switch at once", async () => {
+    it("serves a preview by its own rules, PHP and database", async () => {
       const site = { name: "moved" };
-      const version = ".site-20270101000000-20270101000000";
+      const version = "versions/20270101000000/files";
       const key = "a".repeat(32);
       const moved = stack.openSite("moved", `${siteFiles(site)}/${version}`);
       moved.put({ "public/index.php": script, "public/.htaccess": rewrite("RewriteRule ^new$ index.php") });
       moved.link(`${siteStorage(site)}/previews/${key}`, `../files/${version}`);
       const preview = await moved.run("/new", { headers: { cookie: `${previewCookie}=${key}` } });
-      expect(preview.database).toBe("site_moved_20270101000000");
+      expect(preview.database).toBe("site_moved_nonet_20270101000000");
       expect(preview.ini["auto_prepend_file"]).toContain("mark_preview.php");
-      expect(preview.server["DOCUMENT_ROOT"]).toMatch(/0\/public$/);
+      expect(preview.server["DOCUMENT_ROOT"]).toMatch(/0\/files\/public$/);
       expect((await moved.ask("/new")).status).toBe(404);
-
-      moved.link(ownFiles(site), version);
-      expect(await moved.run("/new")).toMatchObject({ database: preview.database, ini: { auto_prepend_file: "" } });
     });
 
     it("serves releases with their shared folders, and a new one only to its check", async () => {
