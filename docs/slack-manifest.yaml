@@ -97,7 +97,7 @@ features:
       should_escape: false
     - command: /site
       description: "Nonet: site add, site change, site copy, site deploy, site export, site import, site logs, site pause, site remove, site restore, site resume, site rollback, site run, site status, site throttle, site workers"
-      usage_hint: add [cluster] SITE DOMAIN [app] [from] | change [cluster] SITE [domains] [check] [shared] [cron] [commands] [php] [proxies] [server] | copy [cluster] SITE [only] | deploy [cluster] SITE [ref] | export [cluster] SITE | import [cluster] SITE FROM [mode] [pages] [database] [address] [server] [only] | logs [cluster] SITE [kind] [since…] | pause [cluster] SITE DURATION REASON… | remove CLUSTER SITE | restore [cluster] SITE TIME… [mode] [table] [folder] [address] [only] | resume [cluster] SITE | rollback [cluster] SITE [release] | run [cluster] SITE COMMAND | status [cluster] [site] | throttle [cluster] SITE [duration] [client] | workers [cluster] SITE COUNT
+      usage_hint: add [cluster] SITE DOMAIN [app] [from] [commit] | change [cluster] SITE [domains] [check] [shared] [cron] [commands] [php] [proxies] [server] | copy [cluster] SITE [only] | deploy [cluster] SITE [ref] [commit] | export [cluster] SITE | import [cluster] SITE FROM [mode] [pages] [database] [address] [server] [only] | logs [cluster] SITE [kind] [since…] | pause [cluster] SITE DURATION REASON… | remove CLUSTER SITE | restore [cluster] SITE TIME… [mode] [table] [folder] [address] [only] | resume [cluster] SITE | rollback [cluster] SITE [release] | run [cluster] SITE COMMAND | status [cluster] [site] | throttle [cluster] SITE [duration] [client] | workers [cluster] SITE COUNT
       should_escape: false
     - command: /totp
       description: "Nonet: totp enroll, totp forget"

@@ -51,7 +51,7 @@ const Principal = z
       .optional(),
     timezone: Timezone.meta({
       description:
-        "In which this person's `at 02:00` counts; by default that of `nights`, or else of the bot's machine.",
+        "In which the times count that this person types; by default that of `nights`, or else of the bot's machine.",
       examples: ["Europe/Berlin"],
     }).optional(),
     totp: z

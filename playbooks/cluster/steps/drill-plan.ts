@@ -51,8 +51,8 @@ export async function planDrill(context: PlanContext, cluster: Cluster, hard: bo
   return {
     summary: `${action} All checks passed. It stops at the first problem.`,
     impact: hard
-      ? "Pages, database and files each stop until the standby has taken over. Acknowledged writes are kept."
-      : "Visitors wait at each failover: up to 2 s for load balancer and database, up to about half a minute for storage. Open connections close, so some may get errors. Acknowledged writes are kept.",
+      ? "Pages, database and files each stop until the standby has taken over."
+      : "Visitors wait at each failover: up to 2 s for load balancer and database, up to about half a minute for storage. Open connections close, so some may get errors.",
     changes: moves.map(toPlannedChange),
   };
 }

@@ -30,7 +30,7 @@ import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progre
  */
 export const dbMove: RoleMove = {
   impact:
-    "Requests wait up to 2 s. Database connections that last over 1 s close, and their open transactions roll back. Acknowledged writes are kept.",
+    "Requests wait up to 2 s. Database connections that last over 1 s close, and their open transactions roll back.",
   describeWaits: describeMoveWaits,
   describeDoubts: describeDoubtfulTables,
   describeDifferences: describeDifferentTables,
