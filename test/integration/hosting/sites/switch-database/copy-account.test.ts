@@ -3,7 +3,8 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
 import type { ReplicatingPair } from "../../../backups/programs/database-backups.ts";
 import { whole } from "../../import/programs/programs.ts";
-import { copyAccount, copyPrivileges, fillShop, live, openShop, startServers, version } from "./shop.ts";
+import { copyPrivileges } from "../../../../../src/cluster/database/desired/db-accounts.ts";
+import { copyAccount, fillShop, live, openShop, startServers, version } from "./shop.ts";
 
 let pair: ReplicatingPair;
 

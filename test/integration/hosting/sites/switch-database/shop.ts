@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
 import type { Index } from "../../../../harness/database/mariadb-pair.ts";
+import { copyPrivileges } from "../../../../../src/cluster/database/desired/db-accounts.ts";
 import { installedPrograms } from "../../../../harness/nodes/installed-programs.ts";
 import { startReplicatingPair, type ReplicatingPair } from "../../../backups/programs/database-backups.ts";
 import { readContents, type Contents } from "../../../backups/round-trip/read-contents.ts";
@@ -14,10 +15,6 @@ export const live = "site_shop";
 export const copyAccount = "site_shop_copy";
 /** The database of a version. */
 export const version = (number: number): string => `site_shop_nonet_${number}`;
-
-/** All that a database can grant but EVENT. */
-export const copyPrivileges =
-  "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, LOCK TABLES, EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, TRIGGER, DELETE HISTORY";
 
 /** Two servers with the two accounts of the site `shop`. */
 export async function startServers(): Promise<ReplicatingPair> {
