@@ -239,6 +239,8 @@ export const cases: Readonly<Record<string, readonly Case[]>> = {
     },
   ],
   "judge-cluster": [
+    // On a cluster of an earlier release, this is the update.
+    { name: "build-cluster", site: "bakery", steps: [{ command: "/cluster build demo" }] },
     {
       name: "refused-mail",
       site: "club",
