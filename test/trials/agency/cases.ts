@@ -4,6 +4,7 @@ import {
   exportSite,
   floodSite,
   markTime,
+  markTimeOfFiles,
   offerArchive,
   offerRepository,
   pushCommit,
@@ -26,7 +27,7 @@ export const restoreTable: Case = {
 export const restoreFolder: Case = {
   name: "restore-folder",
   site: "store",
-  prepare: markTime,
+  prepare: markTimeOfFiles,
   steps: [{ command: "/site restore demo store {time} replace folder=documents", replaces: ["documents"] }],
   minutes: 1,
 };
@@ -35,7 +36,7 @@ export const restoreFolder: Case = {
 const restore = (name: string, site: Case["site"], options: string, replaces: readonly Place[]): Case => ({
   name: `restore-${name}`,
   site,
-  prepare: markTime,
+  prepare: replaces.includes("documents") ? markTimeOfFiles : markTime,
   steps: [
     {
       command: `/site restore demo ${site} {time} ${options}`.trim(),
@@ -65,7 +66,7 @@ export const cases: Readonly<Record<string, readonly Case[]>> = {
     {
       name: "restore-whole-address",
       site: "club",
-      prepare: markTime,
+      prepare: markTimeOfFiles,
       steps: [
         { command: "/site restore demo club {time} replace address=old.example.org", replaces: whole, sets: newLink },
       ],

@@ -7,6 +7,7 @@ import { z } from "zod";
 import { uplink } from "../../../packages/lab/src/network.ts";
 import { readSettings } from "../../../packages/lab/src/settings.ts";
 import { siteFiles, siteDisk } from "../../../src/features/hosting/sites/ops/site-folders.ts";
+import { backUp } from "../../harness/lab/in-use/compare-data.ts";
 import { markMoment } from "../../harness/lab/in-use/judge/play-step.ts";
 import { writeToSite } from "../../harness/lab/in-use/judge/site-page.ts";
 import { pollUntil } from "../../harness/poll-until.ts";
@@ -15,6 +16,15 @@ import type { CaseStage, Prepared } from "./case.ts";
 
 /** `{time}` is a moment ago. */
 export const markTime = ({ judge }: CaseStage): Promise<Prepared> => markMoment(judge);
+
+/** The same for a restore of files, which may keep those that were created before the next backup. So that is made at once. */
+export async function markTimeOfFiles({ lab, judge }: CaseStage): Promise<Prepared> {
+  const { time } = await markMoment(judge);
+  await backUp(lab.harness, "files");
+  const asOf = Date.now();
+  await judge.visitAll();
+  return { time, asOf };
+}
 
 /** Exports the site, and offers that as `{archive}`. The script may first change the unpacked export. */
 export const exportSite =

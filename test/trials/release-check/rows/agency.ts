@@ -12,7 +12,7 @@ export const agency: Section = {
       name: "agency-sites",
       happens: "a WordPress, a Laravel, a site on Apache and a mail relay are added",
       holds: "each takes rows, files, sign-ins and mail",
-      minutes: 2,
+      minutes: 4,
       play: addAgencySites,
       trials: ["agency"],
       isSetUp: true,

@@ -116,7 +116,8 @@ export async function openJudge(lab: LabInUse, focus: string = usualSites[0].nam
 
     live = live.filter((write) => write.place !== "sessions" || write.begunAt > Date.now() - sessionMs);
     const written = [...live];
-    await waitForMail(written, losses.some(({ kind }) => kind === "mail") ? 20 : mailSeconds);
+    const mayBeLost = problems.length > 0 || losses.some(({ kind }) => kind === "mail");
+    await waitForMail(written, mayBeLost ? 20 : mailSeconds);
     const states = await readStates([...written, ...apart], problems);
     const found = judgeWrites(written, apart, states, { ...expected, begunAt, endedAt, losses });
     problems.push(...found.problems);

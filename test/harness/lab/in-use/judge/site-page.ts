@@ -39,6 +39,7 @@ async function ask({ address }: Harness, host: string, { query, body = "", cooki
   const url = `https://${address}/visit.php?${new URLSearchParams(query).toString()}`;
   const answer = await askPage(url, { method: "POST", headers, body, patienceMs: 60_000 });
   if (answer.status !== 200) throw new Error(`${host} answers with ${answer.errorCode ?? `status ${answer.status}`}`);
+  if (answer.headers["x-nonet-status-page"] !== undefined) throw new Error(`no site is served under ${host}`);
   return JSON.parse(answer.body);
 }
 
