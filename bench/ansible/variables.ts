@@ -79,6 +79,7 @@ import { standby } from "../../src/cluster/pair/ops/standby.ts";
 import { startedBackup } from "../../src/features/backups/ops/started-backup.ts";
 import { statusRow } from "../../src/cluster/web/ops/status-row.ts";
 import { stoppedBackup } from "../../src/features/backups/ops/stopped-backup.ts";
+import { eventScheduler, heldEvent } from "../../src/cluster/database/ops/held-events.ts";
 import { unit } from "../../src/cluster/machine/ops/systemd.ts";
 import {
   createdVersion,
@@ -235,6 +236,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("hosts sites", closedFolder, builtRelease, deletedRelease, unpackedRelease, followedRelease),
   ...leaves("hosts sites", siteCopy, copiedFiles, removedSite, siteTask, droppedDatabase),
   ...leaves("hosts sites", createdVersion, stagedFiles, heldRequests, switchedVersion, deletedVersion, continuedSite),
+  ...leaves("holds the events of a site that was not restored", eventScheduler, heldEvent),
   ...leaves("hosts sites", flagFile, movedMails, testMail, handedOverMail),
   ...leaves("is kept on the storage", createdFolder, ownedLinks, folderInView),
   ...leaves("copies a database again", seededData, oldData, gtidPosition, ownWrites, upgradedTables, keptCopies),

@@ -146,7 +146,7 @@ async function describeBackups(context: PlanContext, name: string): Promise<stri
     return joinSentences("The backups are kept and still billed.", await describeLastBackup(context, name));
   return (await backups.readIdle(name))?.wereUsed === true
     ? "Backups are off, so no last one is made. The earlier ones are kept and still billed."
-    : "There are no backups, so nothing can be restored.";
+    : "There are no backups.";
 }
 
 /** With backups, undelivered mail goes into the last one. */
@@ -162,7 +162,7 @@ async function listLosses(context: PlanContext, name: string): Promise<Loss[]> {
     { kind: "files" },
     ...mail,
     ...ofAdmin.filter(({ kind }) => kind === "copy"),
-    { kind: "address", name: "the machines' addresses" },
+    { kind: "address", name: "all addresses" },
     { kind: "log", name: "all logs" },
   ];
 }
@@ -235,7 +235,7 @@ async function describeEnd(
     return { ok: true, verdict, next: [{ command: `/cluster delete-retired ${name}`, label: "Delete them, too" }] };
   }
   if (kept === "") return { ok: true, verdict: `${name} is deleted. No machine is left, and no more costs arise.` };
-  const restore = { command: `/cluster restore ${name}`, label: "Restore it from its backups" };
+  const restore = { command: `/cluster restore ${name}`, label: "Restore it from its backups", isOptional: true };
   return {
     ok: true,
     verdict: `${name} is deleted. No machine is left.${kept}`,

@@ -126,6 +126,18 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/store/state.test.ts secrets of a cluster are hidden from the first moment after a start",
   ],
   "A site's setting is masked only": ["unit/store/hide-settings.test.ts ordinary words stay"],
+  "It is not masked if the configuration": [
+    "integration/hosting/sites/masked-settings.test.ts plans and status show what the configuration shows, and what was typed",
+  ],
+  "A credential is masked there too": [
+    "integration/hosting/sites/masked-settings.test.ts PHP settings and jobs are stored as they were typed, also with a secret, which no card shows",
+  ],
+  "Masking changes only what is shown": [
+    "integration/engine/masking.test.ts a button shows its command masked, and runs it as it was",
+  ],
+  "The old `SITE_SECRET`, `APP_KEY` and settings are kept": [
+    "integration/hosting/sites/site-keys.test.ts the keys and settings of a removed site come back with its copy, and not with its name",
+  ],
   "A site that takes the name of a removed one": [
     "integration/store/secret-exchange.test.ts a site gets nothing that one of its name had, also when it was removed during an exchange",
     "integration/hosting/sites/site-commands.test.ts a site is removed with a copy that brings it back, and the next one of its name has other passwords",

@@ -46,7 +46,10 @@ def use_up(site: Site, source: Version, part: Part) -> None:
         "files": False if part["files"] else manifest["part"]["files"],
     }
     site.close_previews(source.files)
-    source.write({**manifest, "part": rest, "until": manifest["until"] if any(rest.values()) else 0})
+    manifest["part"] = rest
+    if not any(rest.values()):
+        manifest["until"] = 0
+    source.write(manifest)
 
 
 def finish_switch(site: Site, kept: Version) -> None:
