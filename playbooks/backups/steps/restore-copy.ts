@@ -152,7 +152,7 @@ function setTemporaryServer(
   return convergeCopy(run, cluster, copy, node, { ...step, isCleanup: !running }, item, sentences);
 }
 
-/** Finds the database that was live at that moment: each import creates a new one. */
+/** Finds the database that was live at that moment: each import of Nonet 0.4.0 or earlier has created a new one. */
 function findDatabase(run: Run, cluster: Cluster, copy: RestoredCopy, nodes: DatabaseNodes): Promise<string> {
   const { site, moment, storage } = copy;
   const step = {

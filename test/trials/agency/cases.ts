@@ -58,6 +58,12 @@ export const cases: Readonly<Record<string, readonly Case[]>> = {
   "judge-restores": [
     restoreTable,
     restoreFolder,
+    {
+      ...restoreTable,
+      name: "restore-table-killed",
+      steps: restoreTable.steps.map((step) => ({ ...step, killsBot: true })),
+      minutes: 3,
+    },
     restore("table-preview", "bakery", "table=notes", ["notes"]),
     restore("folder-preview", "journal", "folder=wp-content/uploads/documents", ["documents"]),
     restore("only-database", "journal", "replace only=database", database),

@@ -3,6 +3,7 @@ import type { Place, WantedFacts } from "../../../workload/sites/ledger.ts";
 import { report } from "../../open-lab.ts";
 import type { LabInUse } from "../lab-in-use.ts";
 import type { Expectation, Judge } from "./judge.ts";
+import { killAtEachStep } from "./kill-at-each-step.ts";
 import { openPreview } from "./site-page.ts";
 
 /** A command, and what the person who gives it expects. */
@@ -22,6 +23,8 @@ export interface Step {
   readonly isPreview?: true;
   /** The label of that button, if only a part of the preview is to go live. */
   readonly button?: string;
+  /** Whether the bot is killed at each step, also of the undo. */
+  readonly killsBot?: true;
   /** Whether the result's undo is left alone. */
   readonly skipsUndo?: true;
 }
@@ -48,7 +51,7 @@ export async function playStep(lab: LabInUse, judge: Judge, site: string, step: 
   async function give(command: string, expected: Expectation) {
     await lab.countVisits();
     const begunAt = Date.now();
-    const first = await lab.type(command);
+    const first = await (step.killsBot ? killAtEachStep(lab, command) : lab.type(command));
     const result = first.ok && step.endsWith !== undefined ? await lab.type(step.endsWith) : first;
     const endedAt = Date.now();
     const inPreview = result.ok && step.isPreview && command === step.command ? await visitPreview(result.data) : [];
