@@ -13,10 +13,10 @@ import { OpsError } from "../../src/core/util/errors.ts";
 import { copyAccount, siteDatabase, SiteName, type HostedSite } from "../../src/core/settings/hosted-site.ts";
 import { completeSite } from "../../src/core/settings/site-app.ts";
 import type { Loss } from "../../src/core/run/loss.ts";
-import { dayMs } from "../../src/core/util/time-units.ts";
+import { findExpiry } from "./steps/site-versions.ts";
 import { desiredItem, type DesiredItem } from "../../src/core/cluster/operation.ts";
 import { nodeStep, playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
-import { riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
+import { copyDays, riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
 import { droppedDatabase } from "../../src/cluster/database/ops/dropped-database.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { remainingDatabases } from "../../src/features/hosting/sites/ops/facts/site-databases.ts";
@@ -78,8 +78,7 @@ export const siteRemove = playbook({
 
     await run.step({ name: "forget", title: `Remove ${site} from the blueprint` }, async () => {
       await clusters.removeSite(name, site);
-      // The copy stays until the end of its last day.
-      const until = Date.parse(copyStaysUntil(run.services)) + dayMs;
+      const until = findExpiry({ at: run.services.clock.now() }, copyDays.beforeReplacement);
       await vault.removedSites.remove(name, site, { copy: packed.file, until });
       return { sentence: `Removed ${site} from the configuration of all nodes.`, changed: 1 };
     });

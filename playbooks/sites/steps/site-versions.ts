@@ -101,8 +101,8 @@ export function nameVersion(
   });
 }
 
-/** When a version is deleted that is promised for so many days. Cards name the last day, so it stays for all of that. */
-export const findExpiry = ({ at }: NewVersion, days: number): number => at + (days + 1) * dayMs;
+/** When a version is deleted that is promised for so many days. Cards name the last day, so it stays until that has ended in every time zone. */
+export const findExpiry = ({ at }: Pick<NewVersion, "at">, days: number): number => at + (days + 2) * dayMs;
 
 export async function deleteVersion(run: Run, cluster: Cluster, web: Node, site: HostedSite, name: string) {
   const item = desiredItem(deletedVersion, { site: site.name, name, deleted: true });

@@ -176,8 +176,8 @@ if [ $# -eq 1 ]; then
     [ ! -d "$site" ] || "$0" follow "$(basename "$site")" || result=1
   done
   # What was made before something was replaced or deleted, and what people took along. Deeper down lie the copied files of sites.
-  find "$storage/.copies" "$storage"/*/files/export -maxdepth 2 -name '*.gz' -mtime +30 -delete 2>/dev/null || true
-  find "$storage/.copies" -mindepth 2 -maxdepth 2 -type d \( -name 'before-*' -mtime +30 -o -name 'restored-*' -ctime +30 \) -exec rm -rf {} + 2>/dev/null || true
+  find "$storage/.copies" "$storage"/*/files/export -maxdepth 2 -name '*.gz' -mtime +31 -delete 2>/dev/null || true
+  find "$storage/.copies" -mindepth 2 -maxdepth 2 -type d \( -name 'before-*' -mtime +31 -o -name 'restored-*' -ctime +31 \) -exec rm -rf {} + 2>/dev/null || true
   python3 -IBS /usr/lib/nonet/site_versions.py tidy || result=1
   find "$code"/*/home/.import -maxdepth 0 -mtime +1 -exec rm -rf {} + 2>/dev/null || true
   for unit in $(systemctl list-units --no-legend --plain 'site-*-worker-*.service' 2>/dev/null | cut -d ' ' -f 1); do
