@@ -3,13 +3,15 @@ import { findSecretGeneration } from "../../../src/core/cluster/secrets.ts";
 import type { Loss } from "../../../src/core/run/loss.ts";
 import type { Plan } from "../../../src/core/run/plan.ts";
 import type { HelpfulResult, PlanContext, Playbook, Run } from "../../../src/core/run/playbook.ts";
+import { VersionName } from "../../../src/features/hosting/sites/ops/site-version.ts";
 import { phasesThatDiffer } from "../../../src/roles/exchange.ts";
 import { joinLines, joinSentences } from "../../steps/join-text.ts";
 import { loadAppliedCluster } from "../../steps/load-cluster.ts";
 import { recordMisses } from "../../steps/rollout/missed-changes.ts";
 import { planRollout, type StagesOf } from "../../steps/rollout/plan-rollout.ts";
 import { rollOut } from "../../steps/rollout/roll-out.ts";
-import { deployAgain, findSite, siteChanges } from "./site-releases.ts";
+import { deployAgain, findSite, loadSite, siteChanges } from "./site-releases.ts";
+import { findVersion } from "./site-versions.ts";
 
 interface Import {
   readonly cluster: string;
@@ -22,7 +24,7 @@ interface ImportPlaybook extends Omit<Playbook<Import>, "input" | "run"> {
   run(run: Run, input: Import): Promise<HelpfulResult>;
 }
 
-const field = "keys and settings";
+const field = "source of keys and settings";
 
 /** All on a web server that depends on the `SITE_SECRET` of one site; with `generation`, as it will be then. */
 const listSecretStages =
@@ -38,13 +40,22 @@ const listSecretStages =
     );
   };
 
-async function addKeys(context: PlanContext, { cluster: name, site, from, mode }: Import, plan: Plan): Promise<Plan> {
+/** The copy that an import makes live, also by way of its preview. */
+async function findCopy(context: PlanContext, wanted: Import): Promise<string | undefined> {
+  if (!VersionName.safeParse(wanted.from).success) return wanted.from;
+  const { cluster, site } = await loadSite(context.services, wanted);
+  return (await findVersion(context, cluster, site, wanted.from)).copy;
+}
+
+async function addKeys(context: PlanContext, wanted: Import, plan: Plan): Promise<Plan> {
+  const { cluster: name, site, mode } = wanted;
   const { vault } = context.services;
-  const kept = await vault.removedSites.find(name, site, from);
-  if (kept === null || plan.changes.length === 0) return plan;
+  const copy = await findCopy(context, wanted);
+  const kept = copy === undefined ? null : await vault.removedSites.find(name, site, copy);
+  if (copy === undefined || kept === null || plan.changes.length === 0) return plan;
   if (mode === "preview") {
-    const warning = `The preview has the keys and settings of today's ${site}, also after it goes live. To get those of the copy, import it without “preview”.`;
-    return { ...plan, warnings: [...(plan.warnings ?? []), warning] };
+    const note = `Until it goes live, the preview has the keys and settings of today's ${site}, and not those of the copy.`;
+    return { ...plan, summary: joinSentences(plan.summary, note) };
   }
 
   const cluster = await loadAppliedCluster(context.services, name);
@@ -66,7 +77,7 @@ async function addKeys(context: PlanContext, { cluster: name, site, from, mode }
     losses: [...(plan.losses ?? []), ...replaced.map((key): Loss => ({ kind: "key", site, name: key }))],
     changes: [
       ...plan.changes,
-      ...siteChanges(cluster, site, { field, have: "as they are", want: `those of ${from}` }),
+      ...siteChanges(cluster, site, { field, have: "the site", want: copy }),
       ...rollout.changes,
     ],
   };
@@ -74,11 +85,12 @@ async function addKeys(context: PlanContext, { cluster: name, site, from, mode }
 
 async function restoreKeys(
   run: Run,
-  { cluster: name, site, from }: Import,
+  { cluster: name, site }: Import,
+  copy: string,
   result: HelpfulResult,
 ): Promise<HelpfulResult> {
   await run.step({ name: "restore keys", title: `Restore the keys and settings of ${site}` }, async () => {
-    await run.services.vault.removedSites.restore(name, site, from);
+    await run.services.vault.removedSites.restore(name, site, copy);
     return { sentence: "Stored those that it had when it was removed.", changed: 1 };
   });
   const cluster = await loadAppliedCluster(run.services, name);
@@ -105,7 +117,7 @@ export const withKeysOfRemovedSite = <P extends ImportPlaybook>(importing: P): P
   },
   async run(run: Run, wanted: Import) {
     const result = await importing.run(run, wanted);
-    const isPlanned = run.coverage?.plan?.changes.some(({ changes }) => changes.some((one) => one.field === field));
-    return result.ok && isPlanned === true ? restoreKeys(run, wanted, result) : result;
+    const planned = run.coverage?.plan?.changes.flatMap(({ changes }) => changes).find((one) => one.field === field);
+    return result.ok && typeof planned?.want === "string" ? restoreKeys(run, wanted, planned.want, result) : result;
   },
 });

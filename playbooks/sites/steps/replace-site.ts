@@ -87,6 +87,7 @@ export async function replaceSite(
     part: wanted.part ?? { database: contents?.hasDatabase === true, files: files.kind !== "live" },
     since: wanted.since ?? null,
     until: findExpiry(next, copyDays.beforeReplacement),
+    ...(archive?.isCopy === true && { copy: archive.source }),
   };
   const staging = { run, cluster, web, site, version, next, archive: contents, files, formerDomain };
   const staged = await stageAndTest(staging, origin, wanted.beforeSwitch);

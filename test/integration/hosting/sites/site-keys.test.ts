@@ -62,9 +62,9 @@ test("the keys and settings of a removed site come back with its copy, and not w
 
   await siteSettings.save("demo", "blog", new Secret("MODE=new\n"));
   const { copy } = removed.result.data as { copy: string };
-  await type(`/site import demo blog ${copy} preview`);
+  const { version } = (await type(`/site import demo blog ${copy} preview`)).result.data as { version: string };
   expect(await readKeys()).not.toContain(before[0]);
-  expect((await type(`/site import demo blog ${copy}`)).losses).toContainEqual(lostSecret);
+  expect((await type(`/site import demo blog ${version}`)).losses).toContainEqual(lostSecret);
   expect(await readKeys()).toEqual(before);
   expect((await siteSettings.read("demo", "blog"))?.reveal()).toBe("PAYMENT_KEY=former-key\nMODE=new\n");
   expect((await type("/cluster plan demo")).result.verdict).toContain("No changes");

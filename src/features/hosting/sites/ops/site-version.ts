@@ -29,6 +29,8 @@ export const SiteVersion = z.object({
   since: z.number().nullable(),
   /** When it is deleted, in milliseconds since 1970. */
   until: z.number(),
+  /** The copy of the site from which it was imported. That of a removed site has keys that go live with it. */
+  copy: z.string().exactOptional(),
   /** For what going live has replaced: the version that went live. */
   source: VersionName.exactOptional(),
 });
