@@ -4,7 +4,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { parseFault } from "../../harness/lab/faults/fault.ts";
 import { recover } from "../../harness/lab/faults/recover.ts";
 import { playRound } from "../../harness/lab/faults/round.ts";
-import { findLiveDatabase, usualSites } from "../../harness/lab/in-use/sites.ts";
+import { openJudge } from "../../harness/lab/in-use/judge/judge.ts";
+import { markMoment, playStep } from "../../harness/lab/in-use/judge/play-step.ts";
 import { onNode } from "../../harness/lab/on-nodes.ts";
 import { openLabInUse, type LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { openSmallLab } from "../../harness/lab/small-lab.ts";
@@ -189,12 +190,12 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
     expect(await countRowsLostAlone(lax)).toBeGreaterThan(0);
   });
 
-  it("restores a site whose table was dropped, and then passes the closing check", async () => {
-    const { harness } = lab;
-    await lab.countVisits(0);
-    const moment = await harness.sql("DO SLEEP(1); SELECT UTC_TIMESTAMP()");
-    await harness.sql(`DROP TABLE ${await findLiveDatabase(harness, usualSites[0])}.orders`);
-    await harness.type(`/site restore demo store ${moment} UTC replace`);
+  it("restores a table under visitors, who lose nothing else, and then passes the closing check", async () => {
+    await using judge = await openJudge(lab);
+    const { time, asOf } = await markMoment(judge);
+    const command = `/site restore demo store ${time} replace table=notes`;
+    const step = { command, replaces: ["notes"], isSeamless: true, skipsUndo: true } as const;
+    expect(await playStep(lab, judge, "store", step, asOf)).toEqual([]);
     const { problems, orders } = await lab.check();
     expect(problems).toEqual({});
     expect(orders).toBeGreaterThan(0);
