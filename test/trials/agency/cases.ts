@@ -296,7 +296,7 @@ export const cases: Readonly<Record<string, readonly Case[]>> = {
         { command: "/backup undelete demo" },
         { command: "/cluster delete-copies demo" },
         { command: "/cluster spread demo" },
-        { command: "/node confirm-dead demo db2" },
+        { command: "/node confirm-dead demo db2", isRefused: true },
       ],
       minutes: 1,
     },

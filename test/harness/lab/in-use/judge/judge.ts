@@ -61,7 +61,9 @@ export async function openJudge(lab: LabInUse, focus: string = usualSites[0].nam
 
   async function visit(site: VisitedSite, sendsMail = true): Promise<null> {
     try {
-      const { writes, refused } = await writeToSite(harness, site, relay && sendsMail ? { recipient } : {});
+      // The usual sites have the usual limit, and would hold their mail after 200.
+      const mails = relay !== undefined && sendsMail && added.some(({ name }) => name === site.name);
+      const { writes, refused } = await writeToSite(harness, site, mails ? { recipient } : {});
       live.push(...writes);
       failures.push(...refused.map((why) => `${site.name}: ${why}`));
     } catch (error) {

@@ -25,6 +25,8 @@ export interface Step {
   readonly button?: string;
   /** Whether the bot is killed at each step, also of the undo. */
   readonly killsBot?: true;
+  /** Whether it has to be refused, and to leave all as it is. */
+  readonly isRefused?: true;
   /** Whether the result's undo is left alone. */
   readonly skipsUndo?: true;
 }
@@ -59,7 +61,7 @@ export async function playStep(lab: LabInUse, judge: Judge, site: string, step: 
     const verdict = await judge.judge(result.ok ? expected : { part: null }, begunAt);
     const failed = step.isSeamless ? [...verdict.failed, ...Object.keys(visits?.failures ?? {})] : [];
     const found = [
-      ...(result.ok ? [] : [`${result.said} ${result.text}`]),
+      ...(result.ok === (step.isRefused === true) ? [`${result.said} ${result.text}`] : []),
       ...verdict.problems,
       ...[...new Set(failed)].map((failure) => `a request failed: ${failure}`),
     ];
