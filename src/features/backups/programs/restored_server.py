@@ -32,6 +32,9 @@ SERVER_ERRORS = {3, 1021, 1037, 1041, 1053, 1114, *LOCK_ERRORS, 1594}
 class RestoredServer:
     def __init__(self, settings):
         self.folder = f"{settings['data']}.restored"
+        # Not within the data: mariadb-backup would delete the increment's Aria log there, and with it the last writes to Aria tables,
+        # which include those of routines and events.
+        self.increment = f"{settings['data']}.increment.restored"
         self.owner = os.stat(settings["data"])
         self.is_unit = settings.get("supervised", True)
         self.server = reach_socket(f"{self.folder}/own.sock")
@@ -61,7 +64,8 @@ class RestoredServer:
         # Both wait until the server has ended.
         stop = ["systemctl", "stop", UNIT] if self.is_unit else ["mariadb-admin", *self.client, "shutdown"]
         subprocess.run(stop, capture_output=True, check=False)
-        shutil.rmtree(self.folder, ignore_errors=True)
+        for folder in (self.folder, self.increment):
+            shutil.rmtree(folder, ignore_errors=True)
 
     def make_folder(self, name):
         """A folder in its data, for a while."""
@@ -74,9 +78,8 @@ class RestoredServer:
         """Unpacks a copy: the first has everything, and each further one what has changed since the one before."""
         self.source = (repository, snapshot)
         is_first = not os.path.exists(self.folder)
-        if is_first:
-            os.mkdir(self.folder, mode=0o700)
-        target = self.folder if is_first else self.make_folder("changes")
+        target = self.folder if is_first else self.increment
+        os.mkdir(target, mode=0o700)
         repository.unpack(snapshot, "copy.xbstream", ["mbstream", "-x", "-C", target])
         if problem := prepare_copy(self.folder, None if is_first else target):
             raise BackupError(f"A copy of the databases cannot be used: {problem}")

@@ -94,6 +94,33 @@ describe.runIf(hasDatabasePrograms)("databases come back", { timeout: 300_000 },
     expect((await onNode(2, "ls -d /var/lib/mysql.restored")).output).toBe("");
   });
 
+  test("with the routines, events and Aria rows that only an increment has", async () => {
+    const { run, restore, restored, point, records } = await openDatabaseBackups(pair);
+    pair.sql(1, "CREATE DATABASE site_aria; CREATE TABLE site_aria.t (n INT PRIMARY KEY) ENGINE = Aria");
+    for (const n of [1, 2, 3]) {
+      pair.sql(
+        1,
+        `USE site_aria; INSERT INTO t VALUES (${n}); CREATE PROCEDURE p${n}() DO 0; DROP EVENT IF EXISTS e${n - 1};
+         CREATE EVENT e${n} ON SCHEDULE EVERY 1 DAY DO DO 0`,
+      );
+      await run(2, "copy_databases.py");
+    }
+    expect((await records()).map(({ kind }) => kind)).toEqual(["full", "increment", "increment"]);
+    await run(2, "store_logs.py");
+    await restore(2, { moment: "latest", id: "run-aria" });
+    const lists = [
+      "n FROM site_aria.t",
+      "name FROM mysql.proc WHERE db = 'site_aria'",
+      "name FROM mysql.event WHERE db = 'site_aria'",
+    ];
+    expect(await restored(2, lists.map((list) => `SELECT ${list} ORDER BY 1`).join("; "))).toBe(
+      "1\n2\n3\np1\np2\np3\ne3",
+    );
+    expect(await point(2)).toMatchObject({ unknownEvents: [] });
+    await restore(2, { moment: "latest", id: "run-aria" }, false);
+    pair.sql(1, "DROP DATABASE site_aria");
+  });
+
   test("after a failover, with the log of the other server", async () => {
     const { run, restore, restored, records, note, load } = await openDatabaseBackups(pair);
     pair.sql(1, "CREATE DATABASE site_news; CREATE TABLE site_news.lines (id INT PRIMARY KEY)");

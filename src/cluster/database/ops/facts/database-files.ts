@@ -20,7 +20,7 @@ export const databaseFiles: Fact<DatabaseFiles> = {
   name: "database files",
   // The exit status of du is ignored, because it also fails when a table is dropped while it runs.
   script: sh`(cd /var/lib/mysql && df -B1 --output=avail . | tail -n 1 && {
-  du -sB1 -- */ ibdata* undo* aria_log* ib_logfile0 /var/lib/mysql.nonet /var/lib/mysql.before /var/lib/mysql.restored 2>/dev/null
+  du -sB1 -- */ ibdata* undo* aria_log* ib_logfile0 /var/lib/mysql.nonet /var/lib/mysql.before /var/lib/mysql*.restored 2>/dev/null
   echo complete
 })`,
   parse(output) {
