@@ -180,8 +180,10 @@ describe.runIf(isReady)("going live with a part of a site", () => {
     writeFiles(join(site.web.files, `.site-${live}-${live}`), { "index.html": "imported" });
     symlinkSync(`.site-${live}-${live}`, join(site.web.files, "site"));
     site.query(`CREATE DATABASE site_blog_${live}; CREATE TABLE site_blog_${live}.imported (id int PRIMARY KEY)`);
+    site.query("CREATE DEFINER = site_blog@'%' EVENT expire ON SCHEDULE EVERY 1 DAY DO DO 0");
 
     await site.web.runTimer();
+    expect(listEvents()).toBe("NULL");
     // The live code may name the folder that it had before.
     expect(readFileSync(join(site.web.files, `.site-${kept}-0/index.html`), "utf8")).toBe("imported");
     await finish(site.serve(new Journal(), kept));
@@ -190,6 +192,7 @@ describe.runIf(isReady)("going live with a part of a site", () => {
       join(site.web.files, `.site-${live}-${live}`),
     ]);
     expect(site.query(`SHOW TABLES FROM site_blog_${live}`)).toBe("old\norders\nposts");
+    expect(listEvents()).toBe(`site_blog_${live}.expire`);
   });
 
   test("deletes a version with its database when its time is over, and not before", async () => {

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from version_store import DAY_MS, NUMBERED_FOLDER, Site
+from version_store import DAY_MS, NUMBERED_FOLDER, TOOLS, Site, VersionError
 
 LINKS = ("site", "shared")
 KEPT_DAYS = 31
@@ -31,6 +31,8 @@ def adopt_numbered_versions(site: Site) -> None:
                 "until": int(folder.stat().st_ctime * 1000) + KEPT_DAYS * DAY_MS,
             }
         )
+        if is_free and (parked := site.run("python3", "-B", TOOLS / "park_events.py", database, version.state)).returncode != 0:
+            raise VersionError(parked.stdout.strip())
         site.close_previews(folder)
         folder.rename(version.files)
         # The live code may have stored this path while its files were here.
