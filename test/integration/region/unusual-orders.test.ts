@@ -24,14 +24,16 @@ const restoreKey = "/var/lib/mysql.restored";
 /** Changed after the data are loaded, and before DNS is switched. */
 const timerKey = "nonet-backup-files.timer";
 
-/** The warnings of the plan that deletes the retired machines, which is left unapproved. */
-async function listDeletionWarnings(harness: Harness): Promise<readonly string[] | undefined> {
+/** The plan that deletes the retired machines, which is left unapproved. */
+async function planDeletion(harness: Harness) {
   const runId = await harness.start("/cluster delete-retired demo");
   await harness.waitForQuestion(runId);
   const plan = await harness.readPlan(runId);
   await harness.cancel(runId);
-  return plan?.warnings;
+  return plan;
 }
+
+const listDeletionWarnings = async (harness: Harness) => (await planDeletion(harness))?.warnings;
 
 test("new machines avoid labels that something else on the account has", async () => {
   const harness = await openRegionHarness();
@@ -99,15 +101,16 @@ test("deleting the machines of a move warns if they have data that the backups l
   expect(await listDeletionWarnings(harness)).toHaveLength(1);
 });
 
-test("deleting an admin1 warns of the export that it may hold, also when the exported machines are gone", async () => {
+test("deleting an admin1 declares the export that it may hold, also when the exported machines are gone", async () => {
+  const lostExport = expect.objectContaining({ kind: "copy", name: expect.stringContaining("export of an earlier") });
   const harness = await openRegionHarness();
   await harness.type("/failover region demo us-sea");
-  expect(await listDeletionWarnings(harness)).toEqual([]);
+  expect((await planDeletion(harness))?.losses).not.toContainEqual(lostExport);
   expect((await harness.type("/cluster export-retired demo")).result).toMatchObject({ ok: true });
   await harness.type("/cluster delete-retired demo");
   await harness.type("/failover region demo us-ord");
 
-  expect(await listDeletionWarnings(harness)).toHaveLength(1);
+  expect((await planDeletion(harness))?.losses).toContainEqual(lostExport);
 });
 
 test("the old machines are not deleted before the restored sites are checked and have their records", async () => {

@@ -84,7 +84,8 @@ describe.each(releases)("what %s left", (release) => {
     try {
       const after = readTables(stateDir);
       for (const [table, rows] of before) {
-        const kept = after.get(newNames[table] ?? table)?.length ?? 0;
+        // The key for the originals of masked records is added at the first start.
+        const kept = after.get(newNames[table] ?? table)?.filter(({ name }) => name !== "journal-key").length ?? 0;
         expect({ table, rows: kept }).toEqual({ table, rows: rows.length });
       }
       expect(after.get("audit")).toEqual(before.get("audit"));
