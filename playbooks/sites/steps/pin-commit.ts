@@ -3,6 +3,7 @@ import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { CommitId } from "../../../src/core/settings/git-source.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { endSentence, joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
+import { Secret } from "../../../src/core/util/secret.ts";
 import {
   repositoryCommit,
   type Commit,
@@ -25,7 +26,10 @@ const subjectsOnCard = 3;
 
 /** Asks the repository of a site, from a web server. @throws OpsError `no_web_server` */
 export async function lookUpCommit(context: PlanContext, cluster: Cluster, query: RepositoryQuery) {
-  const { privateKey: key } = await context.services.vault.deployKey(cluster.blueprint.name, query.site);
+  // The first use of a deploy key creates it, and a plan should store nothing that it does not need.
+  const key = query.git.startsWith("https:")
+    ? new Secret("")
+    : (await context.services.vault.deployKey(cluster.blueprint.name, query.site)).privateKey;
   return (await askWebServer(context, cluster, repositoryCommit({ ...query, key }))).value;
 }
 
