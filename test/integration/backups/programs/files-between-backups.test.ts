@@ -195,7 +195,7 @@ describe.runIf(canStore)("files of a site that goes live between two backups", {
     await site.expectRestores();
   });
 
-  test("are not taken from a backup that ran during the switch", async () => {
+  test("are not taken from a backup that ran during the switch", { tags: "full" }, async () => {
     const site = await openSite("files/site");
     site.change(fill("files/versions/20261222000000/files", "new"));
     await site.backUp();
@@ -208,7 +208,7 @@ describe.runIf(canStore)("files of a site that goes live between two backups", {
     await site.expectRestores();
   });
 
-  test("come back around an import and its undo", async () => {
+  test("come back around an import and its undo", { tags: "full" }, async () => {
     const site = await openSite("files/site");
     await site.backUp();
     site.change(fill("files/versions/20261222000000/files", "new"));

@@ -68,6 +68,7 @@ describe.runIf(present("mariadbd"))("switch_database", { timeout: 900_000 }, () 
 
   test.for([undefined, "orders"])(
     "finishes after a kill at any statement, also on the other server (table: %s)",
+    { tags: "full" },
     async (table) => {
       const shop = openShop(pair);
       await prepareVersion(shop);
@@ -203,7 +204,7 @@ nonet.session.Session.send = demote_and_send`;
     },
   );
 
-  test("needs no statement for each of 1,000 tables", async () => {
+  test("needs no statement for each of 1,000 tables", { tags: "full" }, async () => {
     const shop = openShop(pair);
     const create = (columns: string, count: number, first: number) =>
       `FOR i IN ${first} .. ${first + count - 1} DO EXECUTE IMMEDIATE CONCAT('CREATE TABLE t', i, ' (${columns}'); END FOR`;

@@ -112,7 +112,7 @@ describe.runIf(present("mariadbd"))("switch_database", { timeout: 600_000 }, () 
     },
   );
 
-  test("moves each table of a generated database out and back by itself", async () => {
+  test("moves each table of a generated database out and back by itself", { tags: "full" }, async () => {
     const shop = openShop(pair);
     shop.write(live, await generateDatabase(3, true, readCollations(connectAsRoot(pair))));
     shop.write(live, ["CREATE TABLE `--table` (n INT)"]);
