@@ -51,11 +51,11 @@ export async function openBotIn(
       if (submitted.kind === "answer") return submitted.result;
       const { runId } = submitted;
       const end = Promise.withResolvers<Result>();
-      let answered = false;
+      const answered = new Set<string>();
       bot.api.follow(runId, ({ card, result }) => {
         if (result !== null) end.resolve(result);
-        if (card.question === null || answered) return;
-        answered = true;
+        if (card.question === null || answered.has(card.question.id)) return;
+        answered.add(card.question.id);
         bot.api.answer(runId, caller, card.question.approveWith).catch(end.reject);
       });
       return end.promise;
