@@ -25,7 +25,7 @@ import { chooseServer, findPlannedServer, isServerOpen, planServer } from "./ste
 import { formatArchiveName, inspectArchive } from "./steps/inspect-archive.ts";
 import { findUnusedNames, inspectDomains } from "./steps/inspect-domains.ts";
 import { listDroppedOptions } from "./steps/list-dropped-options.ts";
-import { describeCommit, lookUpCommit, nameCommit, PinnedCommit, requireCommit } from "./steps/pin-commit.ts";
+import { PinnedCommit, planFirstCommit } from "./steps/pin-commit.ts";
 import { replaceSite } from "./steps/replace-site.ts";
 import { describeImport, fillRefusals, requireEmptySite } from "./steps/require-empty-site.ts";
 import { contentKinds, findEmptySites, type ContentKind } from "./steps/site-content.ts";
@@ -154,27 +154,6 @@ const commitWithoutRepositoryError = (): OpsError =>
     hint: "Name the repository, or leave the commit out.",
   });
 
-/**
- * The commit with which a site from a repository starts, and what the plan says about it. A private repository cannot be read before
- * it has the deploy key that this plan shows; the first deployment then takes the newest commit.
- * @throws OpsError `no_such_ref`, and `repository_unreadable` once a commit is pinned
- */
-async function planFirstCommit(context: PlanContext, cluster: Cluster, { name, source }: HostedSite, wanted: Input) {
-  if (source === undefined) return undefined;
-  const query = { site: name, git: source.git, ref: wanted.commit ?? source.ref, live: "" };
-  // The approval of a plan without a commit must still hold once the repository has the key.
-  const staysOpen = wanted.commit === undefined && context.isAgain === true;
-  const lookup = staysOpen ? undefined : await lookUpCommit(context, cluster, query);
-  // With the site in place, /site deploy can name another branch than the usual one.
-  if (lookup === undefined || (wanted.commit === undefined && lookup.state !== "found")) {
-    const why = lookup?.state === "missing" ? `has no branch ${query.ref}` : "cannot be read";
-    const sentence = `The repository ${why} yet, so the site gets the commit that ${query.ref} has when it is deployed.`;
-    return { content: source.git, sentence };
-  }
-  const commit = requireCommit(cluster, query, lookup);
-  return { content: nameCommit(query, commit), sentence: describeCommit(commit, "").summary, id: commit.id };
-}
-
 const hasRepositoryError = (cluster: string, { name, app }: HostedSite): OpsError =>
   new OpsError({
     code: "site_has_content",
@@ -234,7 +213,7 @@ export const siteAdd = playbook({
     const { note, risk, impact } = withApache ?? rollout;
     const changes = [...rollout.changes, ...listFurtherChanges(rollout.changes, withApache?.changes ?? [])];
 
-    const first = await planFirstCommit(context, cluster, site, wanted);
+    const first = await planFirstCommit(context, cluster, site, wanted.commit);
     const content =
       first?.content ?? formatArchiveName(findInitialArchive(wanted) ?? wanted.from ?? "files that you upload");
     const isPrivate = wanted.from !== undefined && !wanted.from.startsWith("https:");

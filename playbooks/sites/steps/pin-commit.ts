@@ -1,6 +1,7 @@
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { CommitId } from "../../../src/core/settings/git-source.ts";
+import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { endSentence, joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
@@ -90,4 +91,30 @@ export function describeCommit(commit: FoundCommit, live: string) {
     warnings: listSentences(removed > 0 && `It lacks ${pluralize(removed, "commit")} of the live code (${live}).`),
     explanation: listSentences(added > subjectsOnCard && `The new commits: ${listFirst(newest.length, withId)}.`),
   };
+}
+
+/**
+ * The commit with which a site from a repository starts, and what the plan says about it. A private repository cannot be read before
+ * it has the deploy key that this plan shows; the first deployment then takes the newest commit.
+ * @throws OpsError `no_such_ref`, and `repository_unreadable` once a commit is pinned
+ */
+export async function planFirstCommit(
+  context: PlanContext,
+  cluster: Cluster,
+  { name, source }: HostedSite,
+  pinned: string | undefined,
+) {
+  if (source === undefined) return undefined;
+  const query = { site: name, git: source.git, ref: pinned ?? source.ref, live: "" };
+  // The approval of a plan without a commit must still hold once the repository has the key.
+  const staysOpen = pinned === undefined && context.isAgain === true;
+  const lookup = staysOpen ? undefined : await lookUpCommit(context, cluster, query);
+  // With the site in place, /site deploy can name another branch than the usual one.
+  if (lookup === undefined || (pinned === undefined && lookup.state !== "found")) {
+    const why = lookup?.state === "missing" ? `has no branch ${query.ref}` : "cannot be read";
+    const sentence = `The repository ${why} yet, so the site gets the commit that ${query.ref} has when it is deployed.`;
+    return { content: source.git, sentence };
+  }
+  const commit = requireCommit(cluster, query, lookup);
+  return { content: nameCommit(query, commit), sentence: describeCommit(commit, "").summary, id: commit.id };
 }
