@@ -37,7 +37,7 @@ describe.runIf(hasDatabasePrograms)("more than 1,024 tables and partitions", { t
     expect((await records()).map(({ kind }) => kind)).toEqual(["full", "increment"]);
 
     const restore = await onNode(1, `${limit} ${python("restore_databases.py", "counted")}`);
-    expect(restore.code, restore.error).toBe(0);
+    expect(restore.code, restore.problem).toBe(0);
     expect(await point(1)).toMatchObject({ tables: 51, differences: [] });
     const sum = "SELECT SUM(id) FROM site_shop.p0";
     expect(await restored(1, sum)).toBe(pair.sql(1, sum));
