@@ -28,10 +28,11 @@ export function stateMark(state: CardState, isQuestion = true): TemplateResult {
   >`;
 }
 
-/** A card. `on` is the id of the run or notice for its buttons; `null` hides them. */
+/** A card, with its result above its steps. `on` is the id of the run or notice for its buttons; `null` hides them. */
 export function cardView(card: Card, on: string | null, picture: PictureRef | null = null): TemplateResult {
   // Never green: a run that is done may still warn, as of capacity that runs out.
   const verdictClass = card.state === "failed" ? "verdict failed" : "verdict";
+  const isTimeline = picture?.isTimeline === true;
   return html`
     <div aria-live="polite">
       ${card.impact === undefined ? nothing : html`<p class="verdict">${card.impact}</p>`}
@@ -42,10 +43,10 @@ export function cardView(card: Card, on: string | null, picture: PictureRef | nu
     ${card.question === null || card.question.details.length === 0 ? nothing : diffView(card.question.details)}
     ${on === null ? nothing : buttons(card.actions, on)}
     ${card.question === null ? nothing : explanationView(card.question)}
-    ${card.diff.length === 0 ? nothing : diffView(card.diff)} ${pictureView(picture)}
-    ${card.checklist.length === 0 ? nothing : checklist(card.checklist)}
+    ${card.diff.length === 0 ? nothing : diffView(card.diff)} ${isTimeline ? nothing : pictureView(picture)}
     ${card.table === null ? nothing : tableView(card.table, card.title)}
     ${card.text === null ? nothing : html`<pre tabindex="0">${card.text}</pre>`} ${factsView(card.facts)}
+    ${card.checklist.length === 0 ? nothing : checklist(card.checklist)} ${isTimeline ? pictureView(picture) : nothing}
   `;
 }
 

@@ -75,7 +75,8 @@ async function toClusterSummary(api: BotApi, name: string, caller: Caller): Prom
 
 function toPictureRef(view: RunView): PictureRef | null {
   const picture = pictureOf(view);
-  return picture === null ? null : { src: `/api/runs/${view.id}/picture.svg`, alt: altText(picture) };
+  if (picture === null) return null;
+  return { src: `/api/runs/${view.id}/picture.svg`, alt: altText(picture), isTimeline: picture.kind === "timeline" };
 }
 
 /** A view never changes, and its card takes as long to make as its plan is large. */

@@ -25,6 +25,8 @@ export interface SignedIn {
 export interface PictureRef {
   readonly src: string;
   readonly alt: string;
+  /** Whether it draws the steps of a run instead of a result. */
+  readonly isTimeline?: boolean;
 }
 
 /** A cluster with the result of its last check. */
