@@ -214,6 +214,13 @@ it("pairs units with their states", () => {
   expect(unitStates(["nginx", "corosync"]).parse("active\nfailed\n")).toEqual({ nginx: "active", corosync: "failed" });
 });
 
+it("counts a unit that reloads as active, but not one that starts or stops", () => {
+  const states = unitStates(["nginx", "php", "cron", "exim"]).parse(
+    "reloading\nrefreshing\nactivating\ndeactivating\n",
+  );
+  expect(states).toEqual({ nginx: "active", php: "active", cron: "activating", exim: "deactivating" });
+});
+
 it("reads answers with their bodies", () => {
   expect(parseAnswers("hello\nworld\n#status 200\n\n#status 000\n")).toEqual([
     { body: "hello\nworld", status: 200 },

@@ -14,7 +14,13 @@ const states = new Set([
   "unknown",
 ]);
 
-/** The state of each unit, as `systemctl is-active` prints it: `active`, `inactive`, `failed`, `activating` … */
+/** A unit in one of these states goes on serving, and `systemctl is-active` counts it as active, too. */
+const reloadStates = new Set(["reloading", "refreshing"]);
+
+/**
+ * The state of each unit, as `systemctl is-active` prints it: `active`, `inactive`, `failed`, `activating` … A unit that
+ * reloads its configuration is `active`.
+ */
 export function unitStates(units: readonly string[]): Fact<Readonly<Record<string, string>>> {
   return {
     name: "unit states",
@@ -25,7 +31,8 @@ export function unitStates(units: readonly string[]): Fact<Readonly<Record<strin
       if (words.length !== units.length || words.some((word) => !states.has(word))) {
         throw unreadableFactError(`systemctl did not report the states of ${units.join(", ")}.`);
       }
-      return Object.fromEntries(units.map((unit, index) => [unit, words[index] ?? ""]));
+      const settled = words.map((word) => (reloadStates.has(word) ? "active" : word));
+      return Object.fromEntries(units.map((unit, index) => [unit, settled[index] ?? ""]));
     },
     query: units,
   };
