@@ -1,5 +1,12 @@
 import type { SuggestedCommand } from "../command/action.ts";
 
+/** An option of a command, or a field of a form, whose value was refused. */
+export interface RefusedField {
+  readonly name: string;
+  /** What is wrong with this value. Without it, the message and the hint of the error say so. */
+  readonly problem?: string;
+}
+
 /** Arguments of `OpsError`. */
 export interface OpsErrorOptions {
   /** Stable and machine-readable: `host_key_changed`, `not_converged`, `cloud_unauthorized`. */
@@ -16,6 +23,8 @@ export interface OpsErrorOptions {
   readonly output?: string;
   /** Commands that lead on, offered as buttons. */
   readonly next?: readonly SuggestedCommand[];
+  /** The input that caused the error. A form shows the error at these fields. */
+  readonly fields?: readonly RefusedField[];
   readonly cause?: unknown;
 }
 
@@ -26,8 +35,9 @@ export class OpsError extends Error {
   readonly hint: string | undefined;
   readonly state: string | undefined;
   readonly output: string | undefined;
-  /** Only set where it is given: the subclass of an extension may have anything by this name. */
+  /** These two are only set where they are given: the subclass of an extension may have anything by these names. */
   declare readonly next: readonly SuggestedCommand[] | undefined;
+  declare readonly fields: readonly RefusedField[] | undefined;
 
   constructor(parts: OpsErrorOptions) {
     super(parts.message, { cause: parts.cause });
@@ -38,6 +48,7 @@ export class OpsError extends Error {
     this.state = parts.state;
     this.output = parts.output;
     if (parts.next !== undefined) this.next = parts.next;
+    if (parts.fields !== undefined) this.fields = parts.fields;
   }
 }
 
@@ -55,10 +66,13 @@ export const mayPass = (failure: Pick<Failure, "code">): boolean =>
 const isCommandList = (next: unknown): next is readonly SuggestedCommand[] =>
   Array.isArray(next) && next.every((each) => "command" in Object(each) && "label" in Object(each));
 
+const isFieldList = (fields: unknown): fields is readonly RefusedField[] =>
+  Array.isArray(fields) && fields.every((each) => "name" in Object(each));
+
 /** Converts anything thrown into a failure. Whatever is neither `OpsError` nor a cancellation is reported as a bug. */
 export function toFailure(thrown: unknown): Failure {
   if (thrown instanceof OpsError) {
-    const { code, message, node, hint, state, output, next } = thrown;
+    const { code, message, node, hint, state, output, next, fields } = thrown;
     return {
       code,
       message,
@@ -67,6 +81,7 @@ export function toFailure(thrown: unknown): Failure {
       ...(state === undefined ? {} : { state }),
       ...(output === undefined ? {} : { output }),
       ...(isCommandList(next) ? { next } : {}),
+      ...(isFieldList(fields) ? { fields } : {}),
     };
   }
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
@@ -77,6 +92,16 @@ export function toFailure(thrown: unknown): Failure {
     hint: "This is a bug in Nonet. Please report it with the log of this run.",
     ...(error.stack === undefined ? {} : { output: error.stack }),
   };
+}
+
+/** Runs code that reads one option or field. An `OpsError` that it throws is about that field. */
+export function readField<T>(name: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof OpsError)) throw error;
+    throw new OpsError({ ...toFailure(error), fields: [{ name }], cause: error });
+  }
 }
 
 /** What failed, and on which node; cards show state, next step and output on their own. */
