@@ -47,6 +47,7 @@ function botAt({ token, apiUrl }: { readonly token: string; readonly apiUrl: str
     hasChannel: () => true,
     keep: { read: async () => null, write: async () => undefined },
     now: Date.now,
+    monotonic: () => performance.now(),
     log: { info: nothing, warn: nothing, error: nothing },
     onRateLimit: nothing,
   });

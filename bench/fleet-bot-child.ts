@@ -49,7 +49,7 @@ const [settings] = (await once(process, "message")) as [BotSettings];
 const recorded = recordedCluster();
 const names = Array.from({ length: settings.clusters }, (_, at) => `fleet${String(at + 1).padStart(3, "0")}`);
 let ahead = 0;
-const clock: Clock = { ...systemClock, now: () => Date.now() + ahead };
+const clock: Clock = { ...systemClock, now: () => Date.now() + ahead, monotonic: () => Date.now() + ahead };
 let connections = 0;
 const databaseUrl = settings.databaseUrl === null ? null : new Secret(settings.databaseUrl);
 const { cloud: recordedCloud } = watchedNodes(recorded).reached;

@@ -33,16 +33,16 @@ export async function waitUntilTrue(
   look: () => Promise<MeasuredCondition>,
   timeoutMs = settleMs,
 ): Promise<Condition> {
-  let end = services.clock.now() + timeoutMs;
+  let end = services.clock.monotonic() + timeoutMs;
   let least = Infinity;
   let lastProgress: string | undefined;
   for (;;) {
     const measured: MeasuredCondition = await look().catch(notYet);
     const { left = least, progress = lastProgress, isFinal = false, ...condition } = measured;
-    if (left < least || progress !== lastProgress) end = services.clock.now() + timeoutMs;
+    if (left < least || progress !== lastProgress) end = services.clock.monotonic() + timeoutMs;
     least = Math.min(least, left);
     lastProgress = progress;
-    if (condition.ok || isFinal || services.clock.now() > end) return condition;
+    if (condition.ok || isFinal || services.clock.monotonic() > end) return condition;
     context.report(condition.sentence, "finding");
     await services.clock.sleep(2000, context.signal);
   }

@@ -17,6 +17,7 @@ import type { Log } from "#telemetry/log.ts";
 import type { HealthChecks } from "#telemetry/health.ts";
 import type { Routes } from "#telemetry/http.ts";
 import { separateFirstWords } from "#config/registry/extension-names.ts";
+import { systemClock } from "#engine/clock.ts";
 
 /** All configured chats. */
 export interface Chats {
@@ -55,7 +56,7 @@ export async function openChats(options: ChatOptions): Promise<Chats> {
   const { chat, stateDir } = current();
   const idIn = (via: "slack" | "discord") => (name: string) =>
     current().accessConfig.people.find((person) => person.name === name)?.[via];
-  const shared = { commands, log, now: Date.now };
+  const shared = { commands, log, now: Date.now, monotonic: systemClock.monotonic };
   const slack =
     chat.slack &&
     (await import("#chat/slack/slack.ts")).openSlack({

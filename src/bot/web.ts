@@ -4,6 +4,7 @@ import type { SignIns } from "#core/command/sign-in.ts";
 import type { Log } from "#telemetry/log.ts";
 import type { McpEndpoint, McpOptions } from "#chat/mcp/mcp.ts";
 import { agentPath } from "#core/command/agent-access.ts";
+import { systemClock } from "#engine/clock.ts";
 
 export interface WebServer {
   readonly url: string;
@@ -22,7 +23,7 @@ export async function serveWeb(settings: WebSettings, parts: WebParts): Promise<
   const { hasAgents, log } = parts;
   const [{ openWeb }, { listen }] = await Promise.all([import("#chat/web/web.ts"), import("#telemetry/http.ts")]);
   let url = settings.url ?? "http://localhost";
-  const options = { ...parts, now: Date.now, url: () => url };
+  const options = { ...parts, now: Date.now, monotonic: systemClock.monotonic, url: () => url };
   const web = openWeb(options);
   let mcp: Promise<McpEndpoint> | undefined;
   const serveAgent = async (request: Request): Promise<Response> => {

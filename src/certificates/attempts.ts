@@ -35,12 +35,12 @@ export interface Attempts {
  */
 const delaysMs = [0, 2, 15, 30, 60, 120, 240, 360].map((minutes) => minutes * minuteMs);
 
-export function createAttempts({ now }: Pick<Clock, "now">, signal: AbortSignal): Attempts {
+export function createAttempts(clock: Pick<Clock, "monotonic">, signal: AbortSignal): Attempts {
   const histories = new Map<string, History & { readonly isBusy: boolean }>();
 
   function backOff(problem: Backoff["problem"], failures: number, retryAfterMs = 0): Backoff {
     const delayMs = delaysMs[failures] ?? Math.max(...delaysMs);
-    return { problem, failures, until: now() + Math.max(retryAfterMs, delayMs) };
+    return { problem, failures, until: clock.monotonic() + Math.max(retryAfterMs, delayMs) };
   }
 
   function addFailure({ failures, refused }: History, error: unknown): History {
@@ -66,12 +66,12 @@ export function createAttempts({ now }: Pick<Clock, "now">, signal: AbortSignal)
 
     async start(certificate, work) {
       const last = histories.get(certificate);
-      if (last !== undefined && (last.isBusy || now() < last.until)) return;
+      if (last !== undefined && (last.isBusy || clock.monotonic() < last.until)) return;
 
       const history = last ?? { ...backOff(undefined, 0), refused: new Map<string, Backoff>() };
       histories.set(certificate, { ...history, isBusy: true });
 
-      const refused = new Map([...history.refused].filter(([, { until }]) => now() < until));
+      const refused = new Map([...history.refused].filter(([, { until }]) => clock.monotonic() < until));
       const next = await work(refused).then(
         (problem) => ({ ...backOff(problem, 0), refused }),
         (error: unknown) => addFailure(history, error),

@@ -13,7 +13,7 @@ export interface SignedCertificate extends Omit<PublicCertificate, "domains" | "
 
 /** Dependencies of the background job for certificates. */
 export interface CertificateDependencies {
-  readonly clock: Pick<Clock, "now">;
+  readonly clock: Pick<Clock, "now" | "monotonic">;
   readonly certificates: SiteCertificates;
   readonly createRequest: (
     domains: readonly string[],

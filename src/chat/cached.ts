@@ -6,16 +6,16 @@ const maxCached = 1000;
 
 /** Caches answers if `isLasting`; concurrent callers share one request. Failures are not cached. */
 export function cached<T>(
-  now: () => number,
+  monotonic: () => number,
   load: (key: string) => Promise<T>,
   isLasting: (answer: T) => boolean = () => true,
 ): (key: string) => Promise<T> {
   const answers = new BoundedMap<string, { readonly at: number; readonly answer: Promise<T> }>(maxCached);
   return (key) => {
     const known = answers.get(key);
-    if (known !== undefined && now() - known.at < cacheMs) return known.answer;
+    if (known !== undefined && monotonic() - known.at < cacheMs) return known.answer;
     const answer = load(key);
-    answers.set(key, { at: now(), answer });
+    answers.set(key, { at: monotonic(), answer });
     void answer.then(isLasting, () => false).then((keep) => keep || answers.delete(key));
     return answer;
   };

@@ -7,7 +7,7 @@ import type { EventResponse } from "./schemas.ts";
 export class LinodeWait {
   readonly #context: CloudContext;
   readonly #what: string;
-  readonly #startedAt = Date.now();
+  readonly #startedAt = performance.now();
   #reported: string | null = null;
 
   /** @param what completes "waiting …": `for web1 to be deleted`, `to boot web1` */
@@ -17,7 +17,7 @@ export class LinodeWait {
   }
 
   get elapsedMs(): number {
-    return Date.now() - this.#startedAt;
+    return performance.now() - this.#startedAt;
   }
 
   /** Whether it has lasted a minute, or will have after a pause. */

@@ -5,7 +5,7 @@ import { unresponsiveMs } from "#core/cluster/target.ts";
 /** Milliseconds between two pings of a node, so that an isolated one is noticed within 4.5 s. */
 const everyMs = 2000;
 
-/** `due` in milliseconds since 1970; infinite while a ping is pending, and after one failed. */
+/** `due` is by the monotonic clock; infinite while a ping is pending, and after one failed. */
 interface PingedNode {
   readonly cluster: Cluster;
   readonly node: Node;
@@ -32,7 +32,7 @@ export class HeartbeatMonitor {
 
   /** After a check round: starts to ping the nodes that answered. Check rounds follow the others. */
   follow(cluster: Cluster, silent: readonly string[]): void {
-    const due = this.#services.clock.now() + everyMs;
+    const due = this.#services.clock.monotonic() + everyMs;
     const answering = cluster.nodes.filter(({ name }) => !silent.includes(name));
     const nodes = answering.map((node): PingedNode => ({ cluster, node, due, hasStopped: false }));
     this.#pinged.set(cluster.blueprint.name, nodes);
@@ -48,7 +48,7 @@ export class HeartbeatMonitor {
   }
 
   ping(): void {
-    const now = this.#services.clock.now();
+    const now = this.#services.clock.monotonic();
     for (const pinged of [...this.#pinged.values()].flat()) if (pinged.due <= now) void this.#pingNode(pinged);
   }
 
@@ -58,7 +58,7 @@ export class HeartbeatMonitor {
     pinged.due = Infinity;
     try {
       await this.#services.connect(name, node).ping({ signal: this.#signal, deadlineMs: unresponsiveMs });
-      pinged.due = this.#services.clock.now() + everyMs;
+      pinged.due = this.#services.clock.monotonic() + everyMs;
     } catch {
       // A check round has replaced this entry meanwhile.
       if (this.#signal.aborted || this.#pinged.get(name)?.includes(pinged) !== true) return;

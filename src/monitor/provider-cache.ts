@@ -27,7 +27,7 @@ export function createProviderCache(services: Pick<Services, "cloud" | "clock">)
   return {
     async ask(cluster, signal, urgent) {
       const { name } = cluster.blueprint;
-      const now = services.clock.now();
+      const now = services.clock.monotonic();
       const generation = generationOf(cluster.blueprint);
       // An answer about the addresses of other machines says nothing about these.
       if (cached.get(name)?.generation !== generation) cached.delete(name);

@@ -21,12 +21,21 @@ const noCloud = new Proxy({} as Cloud, {
   },
 });
 
+const start = Date.parse("2026-01-01T00:00:00Z");
+
 /** A clock that advances only by `pass`. */
 export class FakeClock implements Clock {
-  #now = Date.parse("2026-01-01T00:00:00Z");
+  #now = start;
+  #jumpedMs = 0;
   readonly #sleepers = new Set<{ until: number; wake: () => void }>();
 
-  now = () => this.#now;
+  now = () => this.#now + this.#jumpedMs;
+  monotonic = () => this.#now - start;
+
+  /** Sets the date forward or back, while no time passes. */
+  jump(milliseconds: number): void {
+    this.#jumpedMs += milliseconds;
+  }
 
   sleep(milliseconds: number, signal: AbortSignal): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();

@@ -44,7 +44,7 @@ export async function inspectArchive(
   archive: Archive,
 ): Promise<ArchiveInspection> {
   const { clock, vault } = context.services;
-  const startedAt = clock.now();
+  const startedAt = clock.monotonic();
   const source = await vault.archiveAddresses.reveal(cluster.blueprint.name, archive.source);
   const hasReleases = site.source !== undefined;
   const inspection = archiveInspection({
@@ -64,7 +64,8 @@ export async function inspectArchive(
       return progress.found;
     }
 
-    if (clock.now() - startedAt > inspectionTimeoutMs) throw unusableError("The inspection took longer than a day.");
+    if (clock.monotonic() - startedAt > inspectionTimeoutMs)
+      throw unusableError("The inspection took longer than a day.");
     context.report(progress.bytes === 0 ? "Inspecting the archive." : `Downloaded ${formatSize(progress.bytes)}.`);
     await clock.sleep(1000, context.signal);
   }

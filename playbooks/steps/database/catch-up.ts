@@ -79,10 +79,10 @@ export async function catchUp(
   let lastMs = 0;
   let roundsWithoutGain = 0;
   while (roundsWithoutGain < 2) {
-    const start = clock.now();
+    const start = clock.monotonic();
     const round = await waitUntilApplied(context, cluster, node, onWork);
     if (!round.ok || !round.hasWaited) return { ...round, hasWaited: round.hasWaited || shortestMs < Infinity };
-    const tookMs = clock.now() - start;
+    const tookMs = clock.monotonic() - start;
     // A round is a gain if it beats the shortest round by 10 %, which jitter does not, or takes under half as long as
     // the previous round: after one large transaction, rounds shrink quickly without being the shortest.
     roundsWithoutGain = tookMs < Math.max(0.9 * shortestMs, 0.5 * lastMs) ? 0 : roundsWithoutGain + 1;

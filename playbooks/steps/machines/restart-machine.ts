@@ -44,7 +44,7 @@ export async function waitForNewBoot(
 ): Promise<string> {
   const { services } = context;
   const target = connectNode(context, cluster, node);
-  const began = services.clock.now();
+  const began = services.clock.monotonic();
   let lastReplyAt = began;
   let lastError = "it still runs the same boot";
   for (;;) {
@@ -52,7 +52,7 @@ export async function waitForNewBoot(
       await requestRestart(target, before, context);
       const [id] = await target.read([bootId, bootFinished], { signal: context.signal, deadlineMs: 15_000 });
       if (id !== before) return id;
-      lastReplyAt = services.clock.now();
+      lastReplyAt = services.clock.monotonic();
       context.report("waiting for the shutdown");
     } catch (error) {
       context.signal.throwIfAborted();
@@ -61,7 +61,7 @@ export async function waitForNewBoot(
       lastError = message;
       context.report(`waiting for the restart: ${message}`);
     }
-    const now = services.clock.now();
+    const now = services.clock.monotonic();
     if (now - began > timeoutMs) throw restartError(node, lastError);
     if (now - lastReplyAt > offMs) {
       // Does nothing to a running machine. Without the Linode API, the machine may still restart.

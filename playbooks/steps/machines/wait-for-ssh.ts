@@ -85,14 +85,14 @@ export async function waitForNewMachine(
  */
 function followBoot({ clock, cloud }: Services, id: number) {
   const known = new Set<string>();
-  let changedAt = clock.now();
+  let changedAt = clock.monotonic();
   return async (reason: string): Promise<{ readonly isStalled: boolean; readonly printed: readonly string[] }> => {
     const printed = ((await cloud.readConsole?.(id)) ?? "").split("\n").filter((line) => line.trim() !== "");
     const before = known.size;
     // A boot loop prints the same lines with other numbers, which is no progress.
     for (const line of [reason, ...printed]) known.add(line.replaceAll(/\d+/g, ""));
-    if (known.size > before) changedAt = clock.now();
-    return { isStalled: clock.now() - changedAt > stalledMs, printed: printed.slice(-8) };
+    if (known.size > before) changedAt = clock.monotonic();
+    return { isStalled: clock.monotonic() - changedAt > stalledMs, printed: printed.slice(-8) };
   };
 }
 

@@ -68,7 +68,7 @@ async function checkAll(
       roleChecks(context, cluster, move),
     ]);
     // The timeout starts after the first reading, which on a slow node may alone take longer than `timeoutMs`.
-    end ??= clock.now() + timeoutMs;
+    end ??= clock.monotonic() + timeoutMs;
     const isBusy = snapshot.views.some(({ idle }) => idle.known && !idle.value);
     // The sync record still lists the active node as ahead for some seconds after its peer has caught up.
     const record = findCurrentRecord(snapshot.views.map(({ sync }) => sync));
@@ -76,8 +76,8 @@ async function checkAll(
     // A load balancer avoids a web server for some seconds after that server was slow.
     const isLeftOut = ofRole.some(({ refusal }) => refusal?.code === "does_not_balance");
     const isSettled = !isBusy && !isClearing && !isLeftOut;
-    if (isSettled || clock.now() >= end) return [...checkMovePreconditions(cluster, move, snapshot), ...ofRole];
-    if (isBusy) await waitUntilIdle(context, cluster, move, end - clock.now());
+    if (isSettled || clock.monotonic() >= end) return [...checkMovePreconditions(cluster, move, snapshot), ...ofRole];
+    if (isBusy) await waitUntilIdle(context, cluster, move, end - clock.monotonic());
     else await clock.sleep(1000, context.signal);
   }
 }

@@ -56,10 +56,10 @@ export async function requestPage(
   request: PageRequest,
 ): Promise<SiteAnswer> {
   const { clock } = context.services;
-  const deadline = clock.now() + retryPeriodMs;
+  const deadline = clock.monotonic() + retryPeriodMs;
   for (;;) {
     const answer = await readFact(context, cluster, from, siteAnswer(request), 60_000);
-    if (!shouldRetry(answer) || clock.now() > deadline) return answer;
+    if (!shouldRetry(answer) || clock.monotonic() > deadline) return answer;
 
     context.report(`It ${describeAnswer(answer)}. Retrying.`);
     await clock.sleep(2000, context.signal);

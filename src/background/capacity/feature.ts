@@ -18,9 +18,9 @@ export const capacity: Feature = {
       failure: "The metrics of capacity could not be computed.",
       visit: forBuiltClusters(context, async (cluster) => {
         const { name } = cluster.blueprint;
+        if (services.clock.monotonic() - (renewedAt.get(name) ?? -Infinity) < renewEveryMs) return;
+        renewedAt.set(name, services.clock.monotonic());
         const now = services.clock.now();
-        if (now - (renewedAt.get(name) ?? 0) < renewEveryMs) return;
-        renewedAt.set(name, now);
         const turn = Math.max(now, nextTurn);
         nextTurn = turn + pauseMs;
         if (turn > now) await services.clock.sleep(turn - now, context.signal);

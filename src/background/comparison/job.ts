@@ -46,14 +46,14 @@ export function createComparisonJob({
 
   /** So that the alert ends soon after a repair by hand. */
   async function recheck(cluster: Cluster, last: TableComparison | undefined): Promise<void> {
-    const began = clock.now();
+    const began = clock.monotonic();
     const { listAt = 0, readAt = 0 } = rechecks.get(cluster.blueprint.name) ?? {};
     if (last === undefined || last.different.length === 0 || began < listAt || !(await isCalm(engine, cluster))) return;
     const pace = began < readAt ? null : gentlePace;
     const names = last.different.map(({ name }) => name);
     // The alert stays after a failure, and the daily comparison reports one that lasts.
     await compareNamed(context, cluster, names, pace).catch(() => {});
-    const now = clock.now();
+    const now = clock.monotonic();
     rechecks.set(cluster.blueprint.name, {
       listAt: now + recheckMs,
       readAt: pace === null ? readAt : now + rereadFactor * (now - began),

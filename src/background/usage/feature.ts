@@ -12,7 +12,7 @@ export const usage: Feature = {
     const { services } = context;
     const doneAt = new Map<string, number>();
     const isDue = (task: string, everyMs: number): boolean => {
-      const now = services.clock.now();
+      const now = services.clock.monotonic();
       if (now - (doneAt.get(task) ?? -Infinity) < everyMs) return false;
       doneAt.set(task, now);
       return true;

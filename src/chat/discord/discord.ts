@@ -30,6 +30,8 @@ export interface DiscordOptions extends DiscordRestOptions, AllowedServer {
   readonly keep: TextStore;
   /** Milliseconds since 1970. */
   readonly now: () => number;
+  /** Milliseconds by a clock that never jumps. */
+  readonly monotonic: () => number;
   readonly log: Log;
   /** Milliseconds between attempts to register the commands while the bot is not in the server. */
   readonly inviteCheckMs?: number;
@@ -71,7 +73,7 @@ export function openDiscord(options: DiscordOptions): Discord {
   let dispatcher: InteractionDispatcher | undefined;
   return {
     notifier,
-    isMember: cached(options.now, (user) => isInServer(rest, guild, user)),
+    isMember: cached(options.monotonic, (user) => isInServer(rest, guild, user)),
     async listen(api) {
       const session = await Session.open(options.keep, log);
       const memory = { session, userQueue: new PerUserQueue(), lateReplies: new Map() };

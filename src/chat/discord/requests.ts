@@ -60,11 +60,11 @@ export function isStillRelevant({ now, log }: DiscordContext, { interaction }: I
 
 /** Answers in the channel, where Discord accepts no private answer any more; once for several late requests. */
 export async function replyLate(context: DiscordContext, incoming: Incoming, text: string): Promise<void> {
-  const { now, lateReplies } = context;
+  const { now, monotonic, lateReplies } = context;
   const { interaction, caller, place } = incoming;
   const key = `${caller.id} ${place}`;
-  if (now() - (lateReplies.get(key) ?? 0) < pauseMs) return;
-  lateReplies.set(key, now());
+  if (monotonic() - (lateReplies.get(key) ?? -Infinity) < pauseMs) return;
+  lateReplies.set(key, monotonic());
   const seconds = Math.round((now() - interaction.createdTimestamp) / 1000);
   await postPublicly(context, incoming, lateMessage(caller.id, seconds, text));
 }

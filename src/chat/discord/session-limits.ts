@@ -21,5 +21,7 @@ export const recentIdentifies = (startTimes: readonly number[], now: number): nu
 export function identifyDelay(startTimes: readonly number[], now: number): number {
   const recent = recentIdentifies(startTimes, now);
   const last = recent.at(-1);
-  return last === undefined ? 0 : Math.max(0, last + delayAt(identifyDelays, recent.length) - now);
+  if (last === undefined) return 0;
+  // The times are stored, so the last one lies in the future after the clock was set back.
+  return Math.max(0, delayAt(identifyDelays, recent.length) - Math.max(0, now - last));
 }

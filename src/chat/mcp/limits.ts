@@ -13,14 +13,14 @@ export interface RequestLimits {
   run<T>(agent: string, call: () => Promise<T>): Promise<T>;
 }
 
-/** `now` is in milliseconds since 1970. */
-export function createRequestLimits(now: () => number): RequestLimits {
+/** `monotonic` returns milliseconds by a clock that never jumps. */
+export function createRequestLimits(monotonic: () => number): RequestLimits {
   const windows = new Map<string, { readonly endsAt: number; requests: number }>();
   const underWay = new Map<string, number>();
   const addCalls = (agent: string, calls: number) => underWay.set(agent, (underWay.get(agent) ?? 0) + calls);
   return {
     count(agent, requests) {
-      const at = now();
+      const at = monotonic();
       const known = windows.get(agent);
       const window = known !== undefined && at < known.endsAt ? known : { endsAt: at + minuteMs, requests: 0 };
       windows.set(agent, window);

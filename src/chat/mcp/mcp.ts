@@ -15,8 +15,8 @@ export interface McpOptions extends Pick<ToolContext, "scrub"> {
   /** Returns the public address of the web console, such as `https://nonet.example.org`. */
   readonly url: () => string;
   readonly version: string;
-  /** Milliseconds since 1970. */
-  readonly now: () => number;
+  /** Milliseconds by a clock that never jumps. */
+  readonly monotonic: () => number;
   readonly log: Log;
 }
 
@@ -26,9 +26,9 @@ export interface McpEndpoint {
 }
 
 /** Serves the Model Context Protocol by Streamable HTTP. It keeps no sessions: each request shows its token, and gets a server of its own. */
-export async function openMcp({ api, scrub, url, version, now, log }: McpOptions): Promise<McpEndpoint> {
+export async function openMcp({ api, scrub, url, version, monotonic, log }: McpOptions): Promise<McpEndpoint> {
   const runbooks = await readRunbooks();
-  const limits = createRequestLimits(now);
+  const limits = createRequestLimits(monotonic);
   const handler = createMcpHandler(
     ({ authInfo }) => {
       if (authInfo === undefined) throw new TypeError("a request has reached the MCP server without an agent");

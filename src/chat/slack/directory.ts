@@ -43,7 +43,7 @@ export async function openSlackDirectory(botToken: Secret<string>, apiUrl: strin
     throw new OpsError({ code: "slack_wrong_token", message: "This is not the bot token of a Slack app." });
   }
   const workspace = { team, enterprise, app };
-  const people = slackPeople(slack, workspace, Date.now);
+  const people = slackPeople(slack, workspace, () => performance.now());
   return {
     workspace,
     async channels() {

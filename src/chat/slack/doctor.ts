@@ -46,7 +46,7 @@ export function slackChecks(options: DoctorOptions): ChatCheck[] {
     { what: "Slack bot token", run: () => checkToken(slack, allowed) },
     ...(appToken === null ? [] : [{ what: "Slack app token", run: () => checkAppToken(appToken, apiUrl, allowed) }]),
     ...channels.map(({ name, id }) => ({ what: `Slack channel ${name}`, run: () => checkChannel(slack, id) })),
-    ...peopleChecks("Slack", people, slackPeople(slack, allowed, Date.now).isMember),
+    ...peopleChecks("Slack", people, slackPeople(slack, allowed, () => performance.now()).isMember),
   ];
   return checks.map(({ what, run }) => ({ what, run: () => run().catch(throwUserError) }));
 }
@@ -54,7 +54,10 @@ export function slackChecks(options: DoctorOptions): ChatCheck[] {
 /** For `findUnreachedPeople`, with the bot's token. */
 export function openSlackReach({ botToken, apiUrl, allowed }: Pick<DoctorOptions, "botToken" | "apiUrl" | "allowed">) {
   const slack = openSilentClient(botToken, apiUrl);
-  return createSlackReach(slack, slackPeople(slack, allowed, Date.now));
+  return createSlackReach(
+    slack,
+    slackPeople(slack, allowed, () => performance.now()),
+  );
 }
 
 async function checkToken(slack: Slack, { team, enterprise, app }: AllowedWorkspace): Promise<string> {

@@ -35,6 +35,8 @@ export interface SlackNotifierOptions {
   readonly onCard: (runId: string, channel: string, messageId: string) => void;
   /** Milliseconds since 1970. */
   readonly now: () => number;
+  /** Milliseconds by a clock that never jumps. */
+  readonly monotonic: () => number;
   readonly log: Pick<Log, "warn">;
 }
 
@@ -94,7 +96,7 @@ class Sender {
     this.#options = options;
     this.#posts = new IdempotentPosts(slack, app, now);
     this.#pictures = new Pictures(slack, log);
-    this.#updateBudget = new RateBudget(updateRate, now);
+    this.#updateBudget = new RateBudget(updateRate, options.monotonic);
   }
 
   /** `key` identifies the message, where that is not the key of the delivery. */
@@ -157,7 +159,7 @@ class Sender {
   }
 
   async #post({ location, key, isUrgent: urgent, send }: Post, delivery: Delivery): Promise<string> {
-    const budget = this.#postBudgets.get(location.channel) ?? new RateBudget(postRate, this.#options.now);
+    const budget = this.#postBudgets.get(location.channel) ?? new RateBudget(postRate, this.#options.monotonic);
     this.#postBudgets.set(location.channel, budget);
     takeFrom(budget, urgent);
     return this.#posts.post(key, location, delivery.mayBeDuplicate, () => this.#call(budget, urgent, delivery, send));

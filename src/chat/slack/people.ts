@@ -34,15 +34,19 @@ export interface People {
 }
 
 /** `now` in milliseconds. */
-export function slackPeople(slack: Slack, allowed: AllowedWorkspace, now: () => number): People {
-  const denialOf = cached(now, async (id) => {
+export function slackPeople(slack: Slack, allowed: AllowedWorkspace, monotonic: () => number): People {
+  const denialOf = cached(monotonic, async (id) => {
     const { user } = await slack.call("urgent", (web) => web.users.info({ user: id }));
     return user === undefined ? "Slack does not know this account." : denialReason(user, allowed);
   });
   // The bot may be invited at any moment.
   const isLasting = ({ isMember }: ChannelAccess) => isMember;
-  const accessTo = cached(now, (id) => readChannelAccess(slack, id).catch(unconfirmed("this channel")), isLasting);
-  const membersOf = cached(now, (id) => readMembers(slack, id).catch(unconfirmed("who is in this channel")));
+  const accessTo = cached(
+    monotonic,
+    (id) => readChannelAccess(slack, id).catch(unconfirmed("this channel")),
+    isLasting,
+  );
+  const membersOf = cached(monotonic, (id) => readMembers(slack, id).catch(unconfirmed("who is in this channel")));
   return {
     async checkUser(user) {
       const message = await denialOf(user).catch(unconfirmed("your account"));

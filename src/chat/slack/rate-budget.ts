@@ -9,25 +9,25 @@ interface Rate {
  */
 export class RateBudget {
   readonly #rate: Rate;
-  readonly #now: () => number;
+  readonly #monotonic: () => number;
   #left: number;
   #countedAt: number;
   #stoppedUntil = 0;
 
-  /** `now` in milliseconds. */
-  constructor(rate: Rate, now: () => number) {
+  /** `monotonic` returns milliseconds by a clock that never jumps. */
+  constructor(rate: Rate, monotonic: () => number) {
     this.#rate = rate;
-    this.#now = now;
+    this.#monotonic = monotonic;
     this.#left = rate.burst;
-    this.#countedAt = now();
+    this.#countedAt = monotonic();
   }
 
   /** Takes one request from the budget. Returns 0, or the milliseconds after which to ask again. */
   take(isUrgent: boolean): number {
-    const now = this.#now();
+    const now = this.#monotonic();
     if (now < this.#stoppedUntil) return this.#stoppedUntil - now;
     const perMs = this.#rate.perMinute / 60_000;
-    // The debt of urgent requests is limited to two minutes: neither a burst nor a clock set back stops progress for good.
+    // The debt of urgent requests is limited to two minutes, so that a burst does not stop progress for good.
     const left = Math.max(this.#left, -2 * this.#rate.perMinute);
     this.#left = Math.min(this.#rate.burst, left + Math.max(0, now - this.#countedAt) * perMs);
     this.#countedAt = now;
@@ -38,7 +38,7 @@ export class RateBudget {
 
   /** Stops all requests for so long, as a 429 asks for. */
   stop(milliseconds: number): void {
-    this.#stoppedUntil = Math.max(this.#stoppedUntil, this.#now() + milliseconds);
+    this.#stoppedUntil = Math.max(this.#stoppedUntil, this.#monotonic() + milliseconds);
     this.#left = Math.min(this.#left, 0);
     this.#countedAt = this.#stoppedUntil;
   }

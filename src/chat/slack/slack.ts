@@ -48,18 +48,19 @@ export interface SlackAdapter {
 
 /** Creates the adapter; it connects to Slack only when it listens or sends. */
 export function openSlack(options: SlackOptions): SlackAdapter {
-  const { botToken, apiUrl, allowed, log, now } = options;
+  const { botToken, apiUrl, allowed, log, now, monotonic } = options;
   const receiver = new SlackReceiver(options);
   const app = openApp(options, receiver);
   const slack = openSlackClient(botToken, options, app.client);
   const responder = new Responder({ slack, log, apiUrl });
   const cardLinks = new CardLinks({ slack, log });
-  const people = slackPeople(slack, allowed, now);
+  const people = slackPeople(slack, allowed, monotonic);
   const notifier = createSlackNotifier({
     slack,
     app: allowed.app,
     idOf: options.idOf,
     now,
+    monotonic,
     log,
     onCard: (...card) => cardLinks.add(...card),
   });

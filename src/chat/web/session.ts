@@ -70,10 +70,10 @@ const Link = z.strictObject({ token: z.string().regex(/^[A-Za-z0-9_-]{43}$/) });
 /** The routes for signing in and out, which need no session. */
 export function signInRoutes(
   sessions: Sessions,
-  { log, now }: { readonly log: Log; readonly now: () => number },
+  { log, monotonic }: { readonly log: Log; readonly monotonic: () => number },
 ): Hono {
   const app = new Hono();
-  const mayTry = limitAttempts(now);
+  const mayTry = limitAttempts(monotonic);
   app.post("/sign-in", async (context) => {
     const { address = "?" } = getConnInfo(context).remote;
     const link = Link.safeParse(await context.req.json().catch(() => null));
@@ -100,13 +100,13 @@ export function signInRoutes(
 }
 
 /** Returns a function that counts an attempt and tells whether it is allowed. */
-function limitAttempts(now: () => number): (address: string) => boolean {
+function limitAttempts(monotonic: () => number): (address: string) => boolean {
   const counts = new Map<string, number>();
-  let startedAt = now();
+  let startedAt = monotonic();
   return (address) => {
-    if (now() - startedAt >= 60_000) {
+    if (monotonic() - startedAt >= 60_000) {
       counts.clear();
-      startedAt = now();
+      startedAt = monotonic();
     }
     const key = counts.has(address) || counts.size < maxAddresses ? address : "others";
     const count = (counts.get(key) ?? 0) + 1;

@@ -22,6 +22,8 @@ export interface WebOptions {
   readonly url: () => string;
   /** Milliseconds since 1970. */
   readonly now: () => number;
+  /** Milliseconds by a clock that never jumps. */
+  readonly monotonic: () => number;
   readonly log: Log;
 }
 

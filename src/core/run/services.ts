@@ -203,8 +203,10 @@ export interface Vault {
 }
 
 export interface Clock {
-  /** Milliseconds since 1970. */
+  /** The date, in milliseconds since 1970. It jumps when the machine's clock is set, so use it only for moments that are stored or shown. */
   now(): number;
+  /** Milliseconds since an arbitrary moment. It never jumps, so use it for durations and deadlines. Only this process can compare its values. */
+  readonly monotonic: () => number;
   /** Rejects with the signal's reason when it is aborted. */
   sleep(milliseconds: number, signal: AbortSignal): Promise<void>;
 }

@@ -214,8 +214,8 @@ export class DurableRun implements Run {
     work: (context: PlanContext) => Promise<StepOutcome<unknown>>,
   ): Promise<StepRecord> {
     const { halted, cancelled } = this.#dependencies;
-    const startedAt = this.#clock.now();
-    const elapsed = () => Math.max(0, this.#clock.now() - startedAt) / 1000;
+    const startedAt = this.#clock.monotonic();
+    const elapsed = () => (this.#clock.monotonic() - startedAt) / 1000;
     let last = "";
     const report: PlanContext["report"] = (sentence, kind) => {
       if (sentence === last) return;

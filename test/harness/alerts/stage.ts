@@ -81,7 +81,7 @@ class AlertStage {
   #createContext(): CheckRoundContext {
     const services = {
       ...this.nodes.reached,
-      clock: { now: () => this.now, sleep: () => Promise.withResolvers().promise },
+      clock: { now: () => this.now, monotonic: () => this.now, sleep: () => Promise.withResolvers().promise },
       monitor: { round: async () => ({ open: [], backups: { recoveryPoints } }) },
       vault: { backups: { read: async () => this.backups } },
       availability: { listRuns: async () => [] },

@@ -155,6 +155,7 @@ export async function openSlackHarness({
     idOf: (name) => accessConfig.people.find((person) => person.name === name)?.slack,
     channels: () => accessConfig.channels.flatMap(({ slack: id }) => id ?? []),
     now: Date.now,
+    monotonic: () => performance.now(),
     log,
     onRateLimit: () => undefined,
     onShared: () => undefined,

@@ -40,7 +40,7 @@ export function comparePair(
       return connectPair(pair, node.index, { wrapper }).read(facts, options);
     },
   });
-  const clock = { now: Date.now, sleep: (milliseconds: number) => setTimeout(milliseconds) };
+  const clock = { now: Date.now, monotonic: Date.now, sleep: (milliseconds: number) => setTimeout(milliseconds) };
   const services = { connect, clock, snapshots: { keep: async () => {}, last: async () => {} } } as unknown as Services;
   return compareDatabases({ services, signal: AbortSignal.any([]), report }, aCluster(), pace);
 }

@@ -16,7 +16,7 @@ export function aCertificateJob(parts: Partial<CertificateDependencies> = {}) {
   const orders: { readonly domains: readonly string[]; readonly replaces: string | undefined }[] = [];
   const world = { now: 0, installed: 0, isMissing: true };
   const keep = maintainCertificates({
-    clock: { now: () => world.now },
+    clock: { now: () => world.now, monotonic: () => world.now },
     signal,
     certificates,
     fetchText: () => Promise.resolve(`nonet.${account.thumbprint}`),

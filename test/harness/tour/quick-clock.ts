@@ -15,6 +15,7 @@ export function skipShortWaits(): QuickClock {
   let skipped = 0;
   Object.assign(systemClock, {
     now: () => Date.now() + skipped,
+    monotonic: () => Date.now() + skipped,
     async sleep(milliseconds, signal) {
       if (clock.isEndless(milliseconds)) {
         if (!signal.aborted) await once(signal, "abort");

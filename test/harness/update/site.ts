@@ -70,6 +70,7 @@ const provider = { port: 0, token, limits, stageMs: 0, watchMs: 3_600_000 };
 let passedMs = 0;
 const clock: Clock = {
   now: () => Date.now() + passedMs,
+  monotonic: () => Date.now() + passedMs,
   sleep: async (milliseconds, signal) => {
     if (milliseconds > 2000) return systemClock.sleep(milliseconds, signal);
     passedMs += milliseconds;

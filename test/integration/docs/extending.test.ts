@@ -46,6 +46,7 @@ beforeEach(() => {
 let offset = 0;
 const clock: Clock = {
   now: () => Date.now() + offset,
+  monotonic: () => Date.now() + offset,
   sleep: async (milliseconds, signal) => {
     // The engine's own loop would otherwise never rest.
     if (!hurry || milliseconds === sweepIntervalMs) return systemClock.sleep(milliseconds, signal);

@@ -54,6 +54,7 @@ export async function openClusterHarness(
   let offset = 0;
   const clock: Clock = {
     now: () => Date.now() + offset,
+    monotonic: () => Date.now() + offset,
     sleep: async (milliseconds, signal) => {
       // Playbooks wait for shorter times only.
       if (milliseconds > 2000) return systemClock.sleep(milliseconds, signal);

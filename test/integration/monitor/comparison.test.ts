@@ -13,7 +13,10 @@ const compare = "/inspect replication demo checksums=yes";
 async function watch() {
   const watched = await openWatched({ stateDir: freshDir(), databaseUrl: null });
   const { services, engine, clock, cluster, nodes, look, rounds } = watched;
-  const restless = { ...services, clock: { now: () => services.clock.now(), sleep: async () => {} } };
+  const restless = {
+    ...services,
+    clock: { now: () => services.clock.now(), monotonic: () => services.clock.now(), sleep: async () => {} },
+  };
   const visit = createComparisonJob({ services: restless, engine, signal: never });
   await visit(cluster);
   return {

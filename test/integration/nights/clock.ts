@@ -25,6 +25,7 @@ export class MovedClock implements Clock {
   }
 
   now = () => this.#now;
+  monotonic = () => this.#now;
 
   sleep(milliseconds: number, signal: AbortSignal): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();

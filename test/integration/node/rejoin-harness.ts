@@ -65,6 +65,7 @@ async function openRejoinStage() {
   let offset = 0;
   const clock: Clock = {
     now: () => Date.now() + offset,
+    monotonic: () => Date.now() + offset,
     // Waits of playbooks pass at once. The engine's own loop would otherwise never rest, and let approvals expire.
     sleep: async (milliseconds, signal) => {
       if (milliseconds === sweepIntervalMs) return systemClock.sleep(milliseconds, signal);

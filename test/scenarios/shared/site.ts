@@ -63,7 +63,7 @@ export async function openWebServer(
       applicationKey: () => Promise.resolve(new Secret(Buffer.alloc(32, "k").toString("base64"))),
     },
   } as unknown as Services["vault"];
-  const clock = { now: () => Date.now(), sleep: () => Promise.resolve() };
+  const clock = { now: () => Date.now(), monotonic: () => Date.now(), sleep: () => Promise.resolve() };
   const services = { connect, vault, clock } as unknown as Services;
   let runs = 0;
   /** Deploys as `/site deploy` does. */

@@ -12,14 +12,14 @@ beforeEach(async () => {
   bench = await startBench();
   context = testContext();
   client = new LinodeClient({ token: new Secret(token), baseUrl: bench.url, pollMs: 1, jobMs: 180_000 }, context);
-  vi.useFakeTimers({ toFake: ["Date"] });
+  vi.useFakeTimers({ toFake: ["Date", "performance"] });
 });
 afterEach(async () => {
   vi.useRealTimers();
   await bench.close();
 });
 
-const pass = (seconds: number) => vi.setSystemTime(Date.now() + seconds * 1000);
+const pass = (seconds: number) => vi.advanceTimersByTime(seconds * 1000);
 const reply = (body: object, status = 200) => ({ status, body: JSON.stringify(body) });
 const replyList = (...data: object[]) => reply({ data, page: 1, pages: 1, results: data.length });
 const busy = reply({ errors: [{ reason: "Linode busy." }] }, 400);

@@ -22,7 +22,7 @@ function looking(stored: Partial<MonitorState> = {}) {
   const nodes = watchedNodes(cluster);
   let time = start;
   nodes.now = () => time;
-  const clock = { now: () => time, sleep: () => setTimeout(100) };
+  const clock = { now: () => time, monotonic: () => time, sleep: () => setTimeout(100) };
   const clusters = { applied: async () => undefined, inventory: async () => undefined };
   const services = { ...nodes.reached, clock, clusters } as unknown as Services;
   let memory: MonitorState = { ...initialMonitorState, ...stored };

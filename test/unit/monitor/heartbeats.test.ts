@@ -11,7 +11,7 @@ function pinged() {
   const [asked, stopped, hanging] = [[] as string[], [] as string[], new Map<string, () => void>()];
   const hangs = new Set<string>();
   let time = 0;
-  const clock = { now: () => time };
+  const clock = { now: () => time, monotonic: () => time };
   const fleet = (_cluster: string, { name }: { readonly name: string }) => ({
     ping: () => {
       asked.push(name);

@@ -45,6 +45,7 @@ function world(names: readonly string[], hangs: string) {
   let time = 0;
   const clock: Clock = {
     now: () => time,
+    monotonic: () => time,
     sleep: async (milliseconds, signal) => {
       time += milliseconds;
       await new Promise((resolve) => setImmediate(resolve));

@@ -15,7 +15,7 @@ async function wait(bootMs: number, printedAt?: (now: number) => string[], waitF
   const power: string[] = [];
   const unreachable = new OpsError({ code: "unreachable", message: "Nothing answers on port 22." });
   const services = {
-    clock: { now: () => now, sleep: async (ms: number) => void (now += ms) },
+    clock: { now: () => now, monotonic: () => now, sleep: async (ms: number) => void (now += ms) },
     connect: () => ({ read: () => (now < bootMs ? Promise.reject(unreachable) : Promise.resolve([true])) }),
     cloud: {
       ...(printedAt === undefined ? {} : { readConsole: async () => printedAt(now).join("\n") }),

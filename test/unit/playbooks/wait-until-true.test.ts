@@ -8,7 +8,7 @@ import type { Services } from "#core/run/services.ts";
 function waiting() {
   let now = 0;
   const said: string[] = [];
-  const clock = { now: () => now, sleep: async (ms: number) => void (now += ms) };
+  const clock = { now: () => now, monotonic: () => now, sleep: async (ms: number) => void (now += ms) };
   const { signal } = new AbortController();
   const context: StepContext = { signal, shutdownSignal: signal, report: (sentence) => void said.push(sentence) };
   return { services: { clock } as unknown as Services, context, said };

@@ -33,7 +33,7 @@ interface CiDependencies {
  */
 export function createCiRoutes({ services, engine, log }: CiDependencies): Routes {
   const { clusters, vault, clock } = services;
-  const auditRefusal = createPushAudit(engine.audit, () => clock.now());
+  const auditRefusal = createPushAudit(engine.audit, () => clock.monotonic());
 
   async function handle(request: Request): Promise<Response> {
     if (request.method !== "POST") return respond(405, "POST only", { Allow: "POST" });

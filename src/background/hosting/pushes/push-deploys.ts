@@ -25,7 +25,7 @@ interface PushDependencies {
  */
 export function createPushRoutes({ services, engine, log }: PushDependencies): Routes {
   const { clusters, vault, snapshots, clock } = services;
-  const auditRefusal = createPushAudit(engine.audit, () => clock.now());
+  const auditRefusal = createPushAudit(engine.audit, () => clock.monotonic());
 
   async function handleWebhook(request: Request): Promise<Response> {
     if (request.method !== "POST") return respond(405, "POST only", { Allow: "POST" });

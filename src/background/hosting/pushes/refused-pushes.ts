@@ -22,19 +22,19 @@ const quietPeriodMs = hourMs;
  */
 export function createPushAudit(
   { record }: Pick<Audit, "record">,
-  now: () => number,
+  monotonic: () => number,
 ): (push: RefusedPush) => Promise<void> {
   const periods = new Map<string, QuietPeriod>();
   return async ({ cluster, site, reason }) => {
     const key = JSON.stringify([cluster, site, reason]);
     const period = periods.get(key);
     const count = (period?.count ?? 0) + 1;
-    if (period !== undefined && now() < period.until) {
+    if (period !== undefined && monotonic() < period.until) {
       period.count = count;
       return;
     }
 
-    periods.set(key, { until: now() + quietPeriodMs, count: 0 });
+    periods.set(key, { until: monotonic() + quietPeriodMs, count: 0 });
     await record({ kind: "push.denied", actor: null, cluster, data: { site, reason, count } });
   };
 }

@@ -17,6 +17,8 @@ export interface ReceiverOptions {
   readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
+  /** Milliseconds by a clock that never jumps. */
+  readonly monotonic: () => number;
 }
 
 /** Connects a Bolt app to Slack. Bolt's own receivers lose events at each reconnect, and accept repeated requests. */

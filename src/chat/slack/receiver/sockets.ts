@@ -17,8 +17,8 @@ const backoffMs = { first: 500, longest: 30_000 };
 const stableMs = 30_000;
 
 export interface SocketOptions extends SocketConnectionOptions {
-  /** Milliseconds since 1970. */
-  readonly now: () => number;
+  /** Milliseconds by a clock that never jumps. */
+  readonly monotonic: () => number;
 }
 
 /** The Socket Mode connections, which are reopened until they are closed. */
@@ -63,9 +63,9 @@ export class Sockets {
     void connection.closed.then(() => this.#closed(connection));
     this.ready.resolve();
     this.#reason = "";
-    const { log, now } = this.#options;
+    const { log, monotonic } = this.#options;
     if (this.#downSince !== null) {
-      const seconds = Math.round((now() - this.#downSince) / 1000);
+      const seconds = Math.round((monotonic() - this.#downSince) / 1000);
       log.warn({ seconds }, "reconnected to Slack; commands and clicks during the outage were lost");
     }
     this.#downSince = null;
@@ -89,7 +89,7 @@ export class Sockets {
 
   #closed(connection: SocketConnection): void {
     this.connections.delete(connection);
-    if (this.connections.size === 0 && !this.closing.signal.aborted) this.#downSince ??= this.#options.now();
+    if (this.connections.size === 0 && !this.closing.signal.aborted) this.#downSince ??= this.#options.monotonic();
   }
 }
 
@@ -99,7 +99,7 @@ async function keepOpen(options: SocketOptions, sockets: Sockets): Promise<void>
   let failures = 0;
   let previous: SocketConnection | undefined;
   while (!signal.aborted) {
-    const startedAt = options.now();
+    const startedAt = options.monotonic();
     try {
       const connection = await openSocketConnection(options);
       sockets.opened(connection);
@@ -112,7 +112,7 @@ async function keepOpen(options: SocketOptions, sockets: Sockets): Promise<void>
     } catch (error) {
       sockets.lost(explainError(error));
     }
-    failures = options.now() - startedAt < stableMs ? failures + 1 : 0;
+    failures = options.monotonic() - startedAt < stableMs ? failures + 1 : 0;
     if (failures > 0) await pause(failures, signal);
   }
   previous?.close();

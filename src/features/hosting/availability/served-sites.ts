@@ -47,7 +47,7 @@ export async function watchVisitors(context: NodeContext, configured: Cluster, p
   const { clock, isSimulated } = context.services;
   const cluster = await withAppliedSites(context.services, configured);
   const names = (await readProtected(context, cluster.blueprint.name))?.sites ?? [];
-  const deadline = clock.now() + patienceMs;
+  const deadline = clock.monotonic() + patienceMs;
   let pending = listMeasuredSites(cluster).filter(({ name }) => names.includes(name));
   let failedBefore: readonly NodeProbe[] = [];
   while (pending.length > 0) {
@@ -63,7 +63,7 @@ export async function watchVisitors(context: NodeContext, configured: Cluster, p
     );
     const lasting = failed.filter(({ site }) => includesSite(failedBefore, site));
     // Nothing settles on simulated nodes.
-    if (lasting.length > 0 && (isSimulated || clock.now() >= deadline)) throw visitorsFailError(cluster, lasting);
+    if (lasting.length > 0 && (isSimulated || clock.monotonic() >= deadline)) throw visitorsFailError(cluster, lasting);
     pending = pending.filter(({ name }) => includesSite(failed, name) || !includesSite(probes, name));
     failedBefore = failed;
     if (lasting.length > 0) await clock.sleep(retryMs, context.signal);

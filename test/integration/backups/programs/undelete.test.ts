@@ -26,7 +26,7 @@ function openBot({ storage, bucket }: Awaited<ReturnType<typeof openBackupReposi
     revokeStorageKey: (id: number) => Promise.resolve(storage.keys.revoke(keys.get(id) ?? { accessKey: "" })),
     openObjectStorage: (_: string, key: Parameters<typeof open>[0]) => Promise.resolve(open(key)),
   };
-  const clock = { now: () => Date.now(), sleep: () => Promise.resolve() };
+  const clock = { now: () => Date.now(), monotonic: () => Date.now(), sleep: () => Promise.resolve() };
   const signal = new AbortController().signal;
   const context = { services: { cloud, clock }, signal, report: () => undefined } as unknown as PlanContext;
   const access = {

@@ -169,6 +169,7 @@ export async function openTeam(
     hasChannel: (id) => accessConfig.channels.some(({ discord: channel }) => channel === id),
     keep: { read: async () => team.kept, write: async (text) => void (team.kept = text) },
     now,
+    monotonic: now,
     log: { info: write("info"), warn: write("warn"), error: write("error") },
     onRateLimit: () => (team.rateLimits += 1),
   };

@@ -97,7 +97,7 @@ it("explains that it does not work in group messages", async () => {
 
 it("notices within a minute that a person became a guest", async () => {
   let now = Date.now();
-  const { slack, adapter } = await openSlackForTest({ options: { now: () => now } });
+  const { slack, adapter } = await openSlackForTest({ options: { monotonic: () => now } });
   await slack.as("U0ALICE").in("C0OPS").types("/runs list");
   await privately(slack, "U0ALICE");
   expect(await adapter.isMember("U0ALICE")).toBe(true);

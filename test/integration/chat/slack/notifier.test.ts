@@ -38,6 +38,7 @@ const restarted = (): Notifier =>
     idOf: (name) => (name === "bob" ? "U0BOB" : undefined),
     onCard: () => undefined,
     now: () => clock.now(),
+    monotonic: () => clock.now(),
     log: { warn: () => undefined },
   });
 

@@ -33,6 +33,7 @@ beforeEach(async () => {
     idOf: nothing,
     onCard: nothing,
     now: () => clock.now(),
+    monotonic: () => clock.now(),
     log: { warn: (_context, message) => own.resolve(message) },
   });
   onTestFinished(() => slack.close());

@@ -23,7 +23,14 @@ const signIns = {
 } as Partial<SignIns> as SignIns;
 
 it("sets a host-only secure cookie behind a proxy with TLS", async () => {
-  const web = openWeb({ api, signIns, log, now: Date.now, url: () => "https://nonet.example.org" });
+  const web = openWeb({
+    api,
+    signIns,
+    log,
+    now: Date.now,
+    monotonic: () => performance.now(),
+    url: () => "https://nonet.example.org",
+  });
   const listener = await listen(web.fetch, { host: "127.0.0.1", port: 0 }, { what: "a test", section: "web" });
   const visitor = new Visitor(listener.url);
   const proxied = { host: "nonet.example.org", origin: "https://nonet.example.org" };

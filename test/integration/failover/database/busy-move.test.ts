@@ -47,7 +47,12 @@ describe.runIf(["mariadbd", "mariadb-install-db"].every(present))("before a move
       now += pauseMs;
     };
     const { signal } = new AbortController();
-    return { services: { connect, clock: { now: () => now, sleep } } as never, signal, shutdownSignal: signal, report };
+    return {
+      services: { connect, clock: { now: () => now, monotonic: () => now, sleep } } as never,
+      signal,
+      shutdownSignal: signal,
+      report,
+    };
   }
   const startClient = (index: number, text: string) => pair.client(index, text, ["-usite", "-ps", "shop"]);
 

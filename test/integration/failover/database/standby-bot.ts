@@ -23,6 +23,7 @@ function createHastyClock(): FakeClock {
   let skipped = 0;
   return Object.assign(new FakeClock(), {
     now: () => Date.now() + skipped,
+    monotonic: () => Date.now() + skipped,
     pass: (milliseconds: number) => void (skipped += milliseconds),
     async sleep(milliseconds: number, signal: AbortSignal) {
       // Only the pauses between two looks of a run are shortened; deadlines of the engine keep their length.

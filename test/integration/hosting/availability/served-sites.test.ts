@@ -26,6 +26,7 @@ async function breakShop({ before, during, whileWaiting, disruptedSites = [], si
   const time = new FakeClock();
   const clock = {
     now: time.now,
+    monotonic: time.monotonic,
     async sleep(ms: number, signal: AbortSignal) {
       // Longer waits are the engine's own.
       if (ms > 500) return time.sleep(ms, signal);

@@ -49,7 +49,7 @@ async function openHistory() {
   let last: NodeReadings | undefined;
   let recent: RecentUses = [];
   const metricHistory = openMetricHistory(state.store, () => now);
-  const clock = { now: () => now, sleep: () => Promise.resolve() };
+  const clock = { now: () => now, monotonic: () => now, sleep: () => Promise.resolve() };
   const renew = (prices: Cloud["prices"]) =>
     renewPlanList({ ...state, clock, cloud: { prices } as Cloud }, blueprint, never, 0);
   await renew(() => Promise.resolve(plans));

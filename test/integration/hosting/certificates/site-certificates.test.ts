@@ -71,7 +71,7 @@ describe.runIf(present("pebble") && present("nginx"))("the certificates of sites
     let installed = "";
     const state = () => [...memory.stored.values()].map(({ fingerprint }) => fingerprint).join(" ") || "none";
     const keep = maintainCertificates({
-      clock: { now: () => time },
+      clock: { now: () => time, monotonic: () => time },
       signal,
       certificates: memory,
       findRenewal,

@@ -74,6 +74,7 @@ export function createMovedClock(file: string) {
   };
   const clock: Clock = {
     now,
+    monotonic: now,
     sleep: (ms, signal) => (ms === 30_000 ? sleepUntilStep(ms, signal) : systemClock.sleep(ms, signal)),
   };
   const wrap =

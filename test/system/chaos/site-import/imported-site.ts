@@ -108,7 +108,7 @@ export async function openImportedSite(): Promise<ImportedSite> {
   );
   const web = openWebMachine("blog", { host: "127.0.1.3", port });
   const services = {
-    clock: { now: Date.now, sleep: (milliseconds: number) => delay(Math.min(milliseconds, 200)) },
+    clock: { now: Date.now, monotonic: Date.now, sleep: (milliseconds: number) => delay(Math.min(milliseconds, 200)) },
     vault: { archiveAddresses: { reveal: (_: string, source: string) => Promise.resolve(source) } },
   };
 

@@ -43,7 +43,7 @@ function openContext({ as = token, file = null }: { as?: string; file?: string |
   const services = {
     cloud: linodeCloud({ token: new Secret(as), baseUrl: bench.url, pollMs: 1 }),
     vault: { backups, configuredFile: () => (file === null ? null : new Secret(file)) },
-    clock: { now: () => Date.now(), sleep: () => Promise.resolve() },
+    clock: { now: () => Date.now(), monotonic: () => Date.now(), sleep: () => Promise.resolve() },
   };
   const { signal } = new AbortController();
   const context = { services, signal, shutdownSignal: signal, report: () => undefined } as unknown as PlanContext;

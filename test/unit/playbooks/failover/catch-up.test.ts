@@ -19,7 +19,11 @@ async function follow(backlog: number, speed: number) {
     return { applied: `1-1-${countApplied()}`, source: { applies: "Yes", received: written } };
   }
   const services = {
-    clock: { now: () => seconds * 1000, sleep: async (ms: number) => void (seconds += ms / 1000) },
+    clock: {
+      now: () => seconds * 1000,
+      monotonic: () => seconds * 1000,
+      sleep: async (ms: number) => void (seconds += ms / 1000),
+    },
     connect: (_cluster: string, { name }: { name: string }) => ({
       read: async (facts: Fact<unknown>[]) => facts.map((fact) => answer(name, fact)),
     }),

@@ -36,7 +36,11 @@ async function move({ holders, failures = [], refusal }: Pair) {
     },
   };
   let now = 0;
-  const clock = { now: () => now, sleep: (milliseconds: number) => Promise.resolve(void (now += milliseconds)) };
+  const clock = {
+    now: () => now,
+    monotonic: () => now,
+    sleep: (milliseconds: number) => Promise.resolve(void (now += milliseconds)),
+  };
   const { signal } = new AbortController();
   const run: unknown = {
     services: { connect: () => target, clock },

@@ -16,7 +16,11 @@ async function visit(statusAt: (now: number) => number) {
     now += 1000;
     return [pages.map(() => ({ known: true, value: { status: statusAt(now), complaint: null } }))];
   };
-  const clock = { now: () => now, sleep: async (milliseconds: number) => void (now += milliseconds) };
+  const clock = {
+    now: () => now,
+    monotonic: () => now,
+    sleep: async (milliseconds: number) => void (now += milliseconds),
+  };
   const services = { clock, connect: () => ({ read }) };
   const context = { services, signal: new AbortController().signal, report: () => undefined };
   const answers = await requestAllPages(context as unknown as PlanContext, aCluster(), sites);

@@ -197,7 +197,7 @@ async function compareOnce(
   const results = new Map<string, ComparedTable>();
   let cursor: PieceCursor | null = null;
   for (let done = 0; done < tables.length;) {
-    const began = clock.now();
+    const began = clock.monotonic();
     const request: CutRequest = { tables: tables.slice(done, done + tablesPerRequest), cursor, seconds, restFactor };
     const cut = await pair.read(pair.active, nextPieces(request));
     for (const compared of await comparePieces(pair, cut.pieces)) {
@@ -219,7 +219,7 @@ async function compareOnce(
       done += 1;
       cursor = null;
     }
-    if (restFactor > 0) await clock.sleep(Math.min((clock.now() - began) * restFactor, longestRestMs), signal);
+    if (restFactor > 0) await clock.sleep(Math.min((clock.monotonic() - began) * restFactor, longestRestMs), signal);
   }
   return results;
 }

@@ -56,7 +56,7 @@ export async function openMaintenance(change: Partial<BackupAccess> = {}) {
   const dependencies = {
     signal: stopping.signal,
     services: {
-      clock: { now: () => Date.now(), sleep: () => Promise.resolve() },
+      clock: { now: () => Date.now(), monotonic: () => Date.now(), sleep: () => Promise.resolve() },
       vault: { backups: { read: () => Promise.resolve(access) } },
       clusters: { blueprint: () => Promise.resolve(undefined) },
       snapshots: {
