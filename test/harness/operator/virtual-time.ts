@@ -108,13 +108,21 @@ function replaceClocks(): void {
 /** Requests to the system, such as `FSReqPromise` and `ConnectWrap`, and work for the next turn of the event loop. */
 const isWork = (resource: string): boolean => /Req|Connect|Write|Shutdown|Immediate/.test(resource);
 
-/** Pictures, keys and signatures that other threads are making, which Node lists nowhere. */
+/** Work of other threads that `process.getActiveResourcesInfo` does not list: pictures, keys, signatures and whole files. */
 const otherThreads = new Set<unknown>();
+let onThreadsIdle: (() => void) | undefined;
 
-function followDrawings(): void {
+function endThreadWork(work: unknown): void {
+  if (otherThreads.delete(work) && otherThreads.size === 0) onThreadsIdle?.();
+}
+
+/** The async resources of drawing a picture, and of `readFile` and `writeFile`. */
+const threadResources = new Set(["napi_rs_async_work", "FSREQCALLBACK"]);
+
+function followPicturesAndFiles(): void {
   const hooks = {
-    init: (id: number, type: string) => void (type === "napi_rs_async_work" && otherThreads.add(id)),
-    after: (id: number) => void otherThreads.delete(id),
+    init: (id: number, type: string) => void (threadResources.has(type) && otherThreads.add(id)),
+    after: endThreadWork,
     trackPromises: false,
   };
   createHook(hooks).enable();
@@ -126,7 +134,7 @@ function followKeys(): void {
     Reflect.set(crypto.subtle, name, (...values: unknown[]) => {
       const work = begin(...values);
       otherThreads.add(work);
-      return work.finally(() => otherThreads.delete(work));
+      return work.finally(() => endThreadWork(work));
     });
   }
 }
@@ -134,7 +142,7 @@ function followKeys(): void {
 /** What is written to a loopback socket can be read in the next turn, so two turns without an event leave nothing on its way. */
 async function waitUntilIdle(): Promise<void> {
   for (let [idleTurns, seen] = [0, -1]; idleTurns < 2;) {
-    while (otherThreads.size > 0) await real.delay(2);
+    while (otherThreads.size > 0) await new Promise<void>((resolve) => (onThreadsIdle = resolve));
     await timers.setImmediate();
     const { events } = performance.nodeTiming.uvMetricsInfo;
     idleTurns = events === seen ? idleTurns + 1 : 0;
@@ -158,7 +166,7 @@ function fireNextTimers(): void {
 export async function runInVirtualTime<T>(work: () => Promise<T>): Promise<T> {
   epoch = Date.now();
   replaceClocks();
-  followDrawings();
+  followPicturesAndFiles();
   followKeys();
   let isOver = false;
   const result = work().finally(() => (isOver = true));

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { createMessage, inheritSigns, type Button } from "#test/harness/operator/channel.ts";
 import { checkLastMessage, checkLeftButtons, type Violation } from "#test/harness/operator/checks.ts";
@@ -31,6 +32,21 @@ test("whoever has only Discord knows the truth, and its buttons lead out", { tag
 test("whoever has only Slack leaves a lost region by buttons", { tags: "ci" }, async () => {
   const { codes, transcripts } = await play("--chat", "slack", "now lose-region region");
   expect(codes, transcripts).toEqual([[]]);
+});
+
+test("virtual time stands still while a file is read", async () => {
+  const program = `
+    import { readFile } from "node:fs/promises";
+    import { runInVirtualTime } from "#test/harness/operator/virtual-time.ts";
+    await runInVirtualTime(async () => {
+      const begun = Date.now();
+      setInterval(() => {}, 3_600_000);
+      for (let count = 0; count < 500; count += 1) await readFile("package.json");
+      console.log(String(Date.now() - begun));
+    });`;
+  const cwd = join(import.meta.dirname, "../../..");
+  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program], { cwd });
+  expect(stdout).toBe("0\n");
 });
 
 test("seeds draw every fault and every moment, in a form that can be played again", async () => {
