@@ -102,10 +102,14 @@ export const destroy = playbook({
       foreign.length === 0
         ? ""
         : ` Kept, because they are not in the inventory: ${foreign.map(({ label }) => label).join(", ")}.`;
+    const hasRetired = (await context.services.clusters.generations.list(name)).length > 0;
+    const retired = hasRetired
+      ? ` The machines that a region failover or its drill has left stay until /cluster delete-retired ${name}.`
+      : "";
     return planRelease(context, await findRelease(context, name, ours), {
-      summary: `Deletes ${pluralize(ours.length, "machine")} with all data.${kept}${describeReserved(await addReserved(context, name, ours))}`,
+      summary: `Deletes ${pluralize(ours.length, "machine")} with all data.${retired}${kept}${describeReserved(await addReserved(context, name, ours))}`,
       omitsAddressWarning: true,
-      deletes: ours.map(({ node, label, id }) => ({ node, label, id, monthlyUsd: null })),
+      deletes: ours.map(({ node, label, region, id }) => ({ node, label, ...(hasRetired && { region }), id, monthlyUsd: null })),
       impact: joinSentences("All sites go offline.", await describeBackups(context, name)),
       losses: ours.length === 0 ? [] : await listLosses(context, name),
       cost: "these machines are no longer billed",

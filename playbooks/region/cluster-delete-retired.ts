@@ -1,17 +1,19 @@
 import { z } from "zod";
+import type { CloudNode } from "#core/cluster/cloud.ts";
 import { Blueprint, labelPrefix, nodeLabel } from "#core/cluster/cluster.ts";
 import { generationOf, hasUnexportedWrites, isFullyBackedUp, type Generation } from "#core/cluster/generation.ts";
 import type { Loss } from "#core/run/loss.ts";
+import type { PlannedChange } from "#core/run/plan.ts";
 import { playbook, type PlanContext } from "#core/run/playbook.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { joinWithAnd, pluralize } from "#core/util/format.ts";
 import { awaitsRestore } from "../backups/steps/plan-restore.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
-import { listSentences } from "../steps/join-text.ts";
+import { joinSentences, listSentences } from "../steps/join-text.ts";
 import { loadAppliedBlueprint, loadBlueprint } from "../steps/load-cluster.ts";
 import { isExportedTo } from "../steps/machines/retired-exports.ts";
 import { requireUnlocked } from "../steps/machines/require-unlocked.ts";
-import { deleteGeneration, listGenerationMachines, priceMachines } from "./steps/generations.ts";
+import { deleteGeneration, listEmptiedGroups, listGenerationMachines, priceMachines } from "./steps/generations.ts";
 import { planRelease, releaseRecords, reportRelease } from "../steps/dns/release-records.ts";
 import { findGenerationRelease } from "./steps/generation-release.ts";
 
@@ -37,10 +39,14 @@ export const clusterDeleteRetired = playbook({
     requireUnlocked(machines);
     const regions = [...new Set(machines.map(({ region }) => region))];
     const unrestored = [...new Set(generations.flatMap((generation) => generation.unrestored ?? []))];
-    const unexported = await listUnexported(context, name, generations);
+    const live = await loadAppliedBlueprint(services, name);
+    const unexported = listUnexported(live, generations);
     const blueprints = generations.map(({ blueprint }) => blueprint);
     return planRelease(context, await findGenerationRelease(context, name, blueprints), {
-      summary: `Deletes ${pluralize(machines.length, "machine")} beside ${name}${regions.length === 0 ? "" : `, in ${joinWithAnd(regions)}`}.`,
+      summary: joinSentences(
+        `Deletes ${pluralize(machines.length, "machine")} that ${name} does not use${regions.length === 0 ? "" : `, in ${joinWithAnd(regions)}`}.`,
+        hasMachines && `The live cluster in ${live.regions.cluster} is not touched.`,
+      ),
       impact: `None for visitors. Whoever still has an old address of ${name} no longer gets an answer.`,
       warnings: listSentences(
         unexported.length > 0 &&
@@ -51,12 +57,7 @@ export const clusterDeleteRetired = playbook({
       losses: listLosses(generations, unexported),
       omitsAddressWarning: true,
       deletes: await priceMachines(context, machines),
-      changes: generations.map(({ blueprint, state }) => ({
-        node: "admin1",
-        operation: "generation",
-        key: labelPrefix(blueprint),
-        changes: [{ field: "state", have: state, want: "deleted" }],
-      })),
+      changes: await Promise.all(generations.map((generation) => planCleanup(context, generation, machines))),
     });
   },
 
@@ -76,13 +77,28 @@ export const clusterDeleteRetired = playbook({
   },
 });
 
+/** What is deleted with the machines of a generation: its placement groups, and Nonet's record of it. */
+async function planCleanup(
+  context: PlanContext,
+  { blueprint, state }: Generation,
+  machines: readonly CloudNode[],
+): Promise<PlannedChange> {
+  const groups = await listEmptiedGroups(context, blueprint, machines);
+  const have = `${joinWithAnd(groups.toSorted())} in ${blueprint.regions.cluster}`;
+  return {
+    node: "admin1",
+    operation: "generation",
+    key: labelPrefix(blueprint),
+    changes: [
+      ...(groups.length === 0 ? [] : [{ field: "placement groups", have, want: "deleted" }]),
+      { field: "state", have: state, want: "deleted" },
+    ],
+  };
+}
+
 /** The generations that may have the only copy of some writes. An export on an admin1 that is retired by now goes with it. */
-async function listUnexported(
-  { services }: PlanContext,
-  name: string,
-  generations: readonly Generation[],
-): Promise<Generation[]> {
-  const admin = { label: nodeLabel(await loadAppliedBlueprint(services, name), "admin1") };
+function listUnexported(live: Blueprint, generations: readonly Generation[]): Generation[] {
+  const admin = { label: nodeLabel(live, "admin1") };
   return generations.filter((one) =>
     hasUnexportedWrites(isExportedTo(one, admin) ? one : { ...one, exportedTo: undefined }),
   );

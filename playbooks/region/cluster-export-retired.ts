@@ -1,4 +1,4 @@
-import type { Cluster } from "#core/cluster/cluster.ts";
+import { nodesWith, type Cluster } from "#core/cluster/cluster.ts";
 import { playbook, type HelpfulResult } from "#core/run/playbook.ts";
 import { joinWithAnd, pluralize } from "#core/util/format.ts";
 import { locateExport } from "#features/backups/ops/later-writes.ts";
@@ -18,16 +18,16 @@ export const clusterExportRetired = playbook({
 
   async plan({ services }, { cluster: name }) {
     const retired = await listRetiredMachines(services, name);
-    const keeper = adminOf(await loadCluster(services, name)).name;
+    const keeper = adminOf(await loadCluster(services, name));
     const origins = retired.map(
       ({ old, point }) =>
-        `in ${old.blueprint.regions.cluster} wrote after ${formatUnixSeconds(Math.min(point.databases, point.files))}`,
+        `${joinWithAnd(listDataLabels(old))} in ${old.blueprint.regions.cluster} wrote after ${formatUnixSeconds(Math.min(point.databases, point.files))}`,
     );
     return {
-      summary: `Saves on ${keeper} what the retired machines of ${name} ${joinWithAnd(origins)}: transactions as SQL, and changed files. Nothing is merged into the sites.`,
+      summary: `Saves on the live ${keeper.name} (${keeper.label}) what the retired machines ${joinWithAnd(origins)}: transactions as SQL, and changed files. Nothing is merged into the sites.`,
       explanation: ["Old database and storage nodes that have not heard of their retirement yet are retired first."],
       changes: retired.map(({ number }) => ({
-        node: keeper,
+        node: keeper.name,
         operation: "export",
         key: locateExport(number),
         changes: [{ field: "content", have: null, want: `the last writes of generation ${number}` }],
@@ -43,6 +43,10 @@ export const clusterExportRetired = playbook({
     return describeExports(cluster, exports);
   },
 });
+
+/** Labels, because the live nodes have the same names. */
+const listDataLabels = (old: Cluster): string[] =>
+  [...nodesWith(old, "db"), ...nodesWith(old, "nfs")].map(({ label }) => label);
 
 function describeExports(cluster: Cluster, exports: readonly GenerationExport[]): HelpfulResult {
   const { name } = cluster.blueprint;

@@ -5,7 +5,7 @@ import { Cluster, clusterTag, labelPrefix, withPlacement, type Blueprint } from 
 import { generationOf, type Generation } from "#core/cluster/generation.ts";
 import type { Plan } from "#core/run/plan.ts";
 import { runInParallel, type PlanContext, type Run } from "#core/run/playbook.ts";
-import { pluralize } from "#core/util/format.ts";
+import { joinWithAnd, pluralize } from "#core/util/format.ts";
 import { firstOf, loadNodes } from "#playbooks/steps/load-cluster.ts";
 import { createMachines } from "#playbooks/steps/machines/create.ts";
 import { listGroupLabels, listOwnMachines, readGeneration } from "#playbooks/steps/machines/labels.ts";
@@ -73,11 +73,11 @@ export async function listGenerationMachines(context: PlanContext, generation: G
   return machines.filter(({ id }) => state !== "retired" || ids.includes(id));
 }
 
-/** The machines of a generation with their prices, as a plan that deletes them lists them. */
+/** The machines of a generation with their prices, as a plan that deletes them lists them: by label and region. */
 export async function priceMachines(context: PlanContext, machines: readonly CloudNode[]): Promise<Plan["deletes"]> {
   return runInParallel(machines, async ({ id, label, type, region }) => {
     const prices = await context.services.cloud.prices([type], region, context);
-    return { node: label.replace(/.*-/, ""), label, id, monthlyUsd: prices.get(type)?.monthlyUsd ?? null };
+    return { node: label.replace(/.*-/, ""), label, region, id, monthlyUsd: prices.get(type)?.monthlyUsd ?? null };
   });
 }
 
@@ -88,13 +88,26 @@ export const sumPrices = (machines: readonly { readonly monthlyUsd: number | nul
     0,
   );
 
+/** The labels of a generation's placement groups that are empty once these machines are deleted. */
+export async function listEmptiedGroups(
+  context: PlanContext,
+  blueprint: Blueprint,
+  deleted: readonly CloudNode[],
+): Promise<string[]> {
+  const groups = await context.services.cloud.listPlacementGroups(labelPrefix(blueprint), context);
+  return groups
+    .filter(({ label }) => listGroupLabels(blueprint).includes(label))
+    .filter(({ members }) => members.every((member) => deleted.some(({ id }) => id === member)))
+    .map(({ label }) => label);
+}
+
 /** Deletes the machines and placement groups of a stored generation, and only then forgets it. Returns how many machines. */
 export function deleteGeneration(run: Run, blueprint: Blueprint, { isCleanup = false } = {}): Promise<number> {
   const { cloud, clusters } = run.services;
   const number = generationOf(blueprint);
   const step = {
     name: `delete generation ${number}`,
-    title: `Delete the machines ${labelPrefix(blueprint)}-*`,
+    title: `Delete the machines of generation ${number}, built for ${blueprint.regions.cluster}`,
     isCleanup,
   };
   return run.step({ ...step, value: z.int() }, async (context) => {
@@ -104,13 +117,11 @@ export function deleteGeneration(run: Run, blueprint: Blueprint, { isCleanup = f
 
     const machines = await listGenerationMachines(context, generation);
     await runInParallel(machines, ({ id }) => cloud.deleteNode(id, clusterTag(blueprint.name), context));
-    for (const { label, members } of await cloud.listPlacementGroups(labelPrefix(blueprint), context)) {
-      const isEmpty = members.every((member) => machines.some(({ id }) => id === member));
-      if (listGroupLabels(blueprint).includes(label) && isEmpty) await cloud.deletePlacementGroup(label, context);
-    }
+    for (const label of await listEmptiedGroups(context, blueprint, machines))
+      await cloud.deletePlacementGroup(label, context);
     await clusters.generations.forget(generation);
     return {
-      sentence: `Deleted ${pluralize(machines.length, "machine")}.`,
+      sentence: `Deleted ${joinWithAnd(machines.map(({ label }) => label)) || "no machine"}.`,
       value: machines.length,
       changed: machines.length,
     };

@@ -75,7 +75,8 @@ const forCluster: Readonly<Record<string, Describe>> = {
   "site entry changed": (change, { key }) => `Change in the ${change.field} of ${key}: ${formatChange(change)}`,
   gate: (change, { key }) => describeGate(change, key),
   region: ({ field, have, want }, { key }) => `Move ${key} from ${have} to ${want}, ${field}`,
-  generation: (_change, { key }) => `Delete the placement groups ${key}-*, and forget these machines`,
+  generation: ({ field, have }) =>
+    field === "state" ? "Remove the deleted machines from Nonet's inventory" : `Delete the ${field} ${have}`,
   data: (_change, { key }) => `Restore the ${key} from the backups`,
   backups: (change, { key }) =>
     change.field === "state" ? `Bring back the backups of ${key} ${change.want}` : describeBackupPlace(change, key),

@@ -28,6 +28,8 @@ export interface PlanDiff {
 /** Compares the changes of two plans. */
 export function planDiff(before: Plan, after: Plan): PlanDiff {
   const machine = ({ node, label }: { readonly node: string; readonly label: string }) => `${node} (${label})`;
+  const deleted = (one: Plan["deletes"][number]) =>
+    one.region === undefined ? machine(one) : `${one.label} in ${one.region}`;
   const losses = [before.losses ?? [], after.losses ?? []] as const;
   return {
     ...(!coversLosses(...losses) && { losses }),
@@ -40,7 +42,7 @@ export function planDiff(before: Plan, after: Plan): PlanDiff {
       ({ node, operation, key }) => `${operation} ${key} on ${node}`,
       ({ changes }) => changes.map(describeChange).join(", "),
     ),
-    deletes: compare(before.deletes, after.deletes, machine, ({ id }) => `machine ${id}`),
+    deletes: compare(before.deletes, after.deletes, deleted, ({ id }) => `machine ${id}`),
     monthlyUsd: before.monthlyUsd === after.monthlyUsd ? null : [before.monthlyUsd, after.monthlyUsd],
   };
 }

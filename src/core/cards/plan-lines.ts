@@ -9,8 +9,10 @@ export function formatPlan(plan: Plan): string[] {
   const price = (usd: number | null) => (usd === null ? "" : `, ${formatPrice(usd)}`);
   const actions = plan.changes.flatMap((planned) => describeAction(planned) ?? []);
   return [
-    ...plan.deletes.map(
-      ({ node, label, id, monthlyUsd }) => `- delete ${node} (${label}, Linode ${id}${price(monthlyUsd)})`,
+    ...plan.deletes.map(({ node, label, region, id, monthlyUsd }) =>
+      region === undefined
+        ? `- delete ${node} (${label}, Linode ${id}${price(monthlyUsd)})`
+        : `- delete ${label} in ${region} (Linode ${id}${price(monthlyUsd)})`,
     ),
     ...plan.creates.map(
       ({ node, label, type, region, monthlyUsd }) =>

@@ -93,9 +93,12 @@ function fitSummary(lines: readonly string[]): Omit<PlanSummary, "minor"> {
 
 function describeMachines({ creates, deletes }: Plan): string[] {
   const nameAll = (machines: readonly { readonly node: string }[]) => machines.map(({ node }) => node).join(", ");
+  const nameDeleted = (region: string | undefined, group: Plan["deletes"]) =>
+    region === undefined ? nameAll(group) : `${group.map(({ label }) => label).join(", ")} in ${region}`;
+  const byRegion = Map.groupBy(deletes, ({ region }) => region);
   const offers = Map.groupBy(creates, ({ type, region }) => `${type} in ${region}`);
   return [
-    ...(deletes.length === 0 ? [] : [`Delete ${nameAll(deletes)}, with all disks`]),
+    ...[...byRegion].map(([region, group]) => `Delete ${nameDeleted(region, group)}, with all disks`),
     ...[...offers].map(([offer, group]) => `Create ${nameAll(group)}: ${offer}`),
   ];
 }

@@ -44,6 +44,11 @@ export type PlannedChange = Readonly<z.infer<typeof PlannedChange>>;
 const PlannedDelete = z.object({
   node: z.string(),
   label: z.string(),
+  /**
+   * Set where another machine of the cluster has the same node name, as after a region failover. People are then shown the label
+   * and the region, and never `node`.
+   */
+  region: z.string().exactOptional(),
   /** The provider's id. */
   id: z.int(),
   monthlyUsd: z.number().nullable(),

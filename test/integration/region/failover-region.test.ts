@@ -46,7 +46,13 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
   expect(status).toMatchObject({ ok: true, text: expect.stringMatching(/Retired: 9 machines .*\$\d+\.\d\d a month/) });
 
   const deletion = await harness.type("/cluster delete-retired demo");
-  expect(JSON.stringify(deletion.asked)).toContain("the only copy");
+  const deletionPlan = JSON.stringify(deletion.asked);
+  expect(deletionPlan).toContain("the only copy");
+  expect(deletionPlan).toMatch(/Delete (demo-(lb|web|db|nfs)\d(, )?){8} in us-ord, with all disks/);
+  expect(deletionPlan).toMatch(/Delete demo-admin1 in us-\w+, with all disks/);
+  expect(deletionPlan).toContain("Delete the placement groups demo-db, demo-lb, and demo-nfs in us-ord");
+  expect(deletionPlan).toContain("The live cluster in us-sea is not touched.");
+  expect(deletionPlan).not.toMatch(/(?<!demo-)\b(lb|web|db|nfs|admin)\d|demo-\*/);
   expect(deletion.result).toMatchObject({ ok: true, data: { deleted: 9 } });
   expect(await harness.listMachines()).toEqual(machines.slice(9));
   const groups = await harness.cloud.listPlacementGroups("", harness.context);
@@ -116,6 +122,7 @@ test("an attempt in another region deletes the machines of the first, and warns 
   await harness.type("/failover region demo");
   const { result, asked } = await harness.type("/failover region demo us-east");
   expect(JSON.stringify(asked[0])).toContain("The backups are in us-east, too.");
+  expect(JSON.stringify(asked[0])).toMatch(/Delete (demo-2-\w+(, )?)+ in us-sea, with all disks/);
   expect(result).toMatchObject({ ok: true });
   expect(countByRegion((await harness.listMachines()).slice(9))).toEqual({ "us-east": 8, "us-sea": 1 });
 });
