@@ -109,7 +109,13 @@ export const destroy = playbook({
     return planRelease(context, await findRelease(context, name, ours), {
       summary: `Deletes ${pluralize(ours.length, "machine")} with all data.${retired}${kept}${describeReserved(await addReserved(context, name, ours))}`,
       omitsAddressWarning: true,
-      deletes: ours.map(({ node, label, region, id }) => ({ node, label, ...(hasRetired && { region }), id, monthlyUsd: null })),
+      deletes: ours.map(({ node, label, region, id }) => ({
+        node,
+        label,
+        ...(hasRetired && { region }),
+        id,
+        monthlyUsd: null,
+      })),
       impact: joinSentences("All sites go offline.", await describeBackups(context, name)),
       losses: ours.length === 0 ? [] : await listLosses(context, name),
       cost: "these machines are no longer billed",

@@ -170,7 +170,7 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
         return withSites(keepScaled(blueprint, before, known), merged.sites);
       };
       const version = await addVersion(store, at, name, (known) => {
-        refuseNewSettings(blueprint, known);
+        refuseNewSettings(blueprint, known, last);
         const next = known === undefined ? blueprint : keepChanges(known);
         return refuseReservedNames(withPauses(closeNewSites(next, known, applied), known?.pauses), known);
       });

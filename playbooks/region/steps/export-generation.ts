@@ -73,7 +73,9 @@ export async function exportGeneration(
   const found = await run.step(step, async (context) => {
     const value = await findLaterWrites(context, old, point);
     await requireRoom(context, cluster, value.sources);
-    const amounts = value.sources.map(({ node, kind, count }) => `${findNode(old, node).label} has ${pluralize(count, kind)}.`);
+    const amounts = value.sources.map(
+      ({ node, kind, count }) => `${findNode(old, node).label} has ${pluralize(count, kind)}.`,
+    );
     return { sentence: [...amounts, ...value.gaps].join(" "), value };
   });
 

@@ -24,6 +24,8 @@ export function explainProtection(
 export interface SettingProblem {
   /** From the cluster on: `["nginx", "lb", "limit_req"]`. */
   readonly path: readonly (string | number)[];
+  /** The name of the site that has the setting, where the message does not tell which one it is. */
+  readonly site?: string;
   readonly message: string;
   /** It merely does nothing, and gets a warning. Any other is refused. */
   readonly isHarmless?: boolean;

@@ -8,6 +8,7 @@ import { formatDateTime } from "../util/format.ts";
 import { minuteMs } from "../util/time-units.ts";
 import { findDomainProblem, normalizeDomain } from "./domain.ts";
 import { readCommand, type HostedSite } from "./hosted-site.ts";
+import { findPhpValueProblem } from "./php-problems.ts";
 import type { SftpUser } from "./sftp-user.ts";
 import {
   addQuotes,
@@ -109,10 +110,13 @@ const commands: EntrySyntax<[string, HostedSite["commands"][string]]> = {
 const phpSettings: EntrySyntax<[string, HostedSite["php"][string]]> = {
   format: ([name, value]) => (/[;']|^\s|\s$|^$/.test(String(value)) ? `${name} = "${value}"` : `${name} = ${value}`),
   parse(text) {
-    const [name = "", typed = ""] = matchEntry(text, /^([\w.]+) *= *(.*)$/, "memory_limit = 256M");
-    const value = removeQuotes(typed);
-    if (/^(?:on|true|yes)$/i.test(value)) return [name.toLowerCase(), true];
-    return [name.toLowerCase(), /^(?:off|false|no)$/i.test(value) ? false : value];
+    const [typedName = "", typed = ""] = matchEntry(text, /^([\w.]+) *= *(.*)$/, "memory_limit = 256M");
+    const [name, value] = [typedName.toLowerCase(), removeQuotes(typed)];
+    // A stored value that is typed as it is shown is never parsed, so a site may keep one that it could not get today.
+    const problem = findPhpValueProblem(name, value);
+    if (problem !== undefined) throw badEntry(`${name}: ${problem}`);
+    if (/^(?:on|true|yes)$/i.test(value)) return [name, true];
+    return [name, /^(?:off|false|no)$/i.test(value) ? false : value];
   },
   identify: ([name]) => name,
   name: ([name]) => name,

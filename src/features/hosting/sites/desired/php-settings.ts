@@ -11,7 +11,7 @@ import {
   previewTmp,
   siteTmp,
 } from "../ops/site-folders.ts";
-import { toPhpValue, uploadSettings } from "./php-value.ts";
+import { toPhpValue, uploadSettings } from "#core/settings/php-value.ts";
 
 /** Values by their names in `php.ini`. */
 type PhpSettings = HostedSite["php"];

@@ -1,46 +1,12 @@
 import { uploadMb } from "#cluster/nginx/desired/nginx.ts";
 import { parseSize } from "#core/settings/nginx-values.ts";
-
-type PhpValue = string | number | boolean;
-
-/** Error constants of PHP 8. PHP-FPM does not resolve their names in its own configuration. */
-const errorLevels: Readonly<Record<string, number>> = {
-  E_ERROR: 1,
-  E_WARNING: 2,
-  E_PARSE: 4,
-  E_NOTICE: 8,
-  E_CORE_ERROR: 16,
-  E_CORE_WARNING: 32,
-  E_COMPILE_ERROR: 64,
-  E_COMPILE_WARNING: 128,
-  E_USER_ERROR: 256,
-  E_USER_WARNING: 512,
-  E_USER_NOTICE: 1024,
-  E_STRICT: 2048,
-  E_RECOVERABLE_ERROR: 4096,
-  E_DEPRECATED: 8192,
-  E_USER_DEPRECATED: 16_384,
-  E_ALL: 32_767,
-};
-
-export const uploadSettings = ["post_max_size", "upload_max_filesize"];
-const sizeSettings = ["memory_limit", ...uploadSettings];
-
-/** Converts a setting to the form in which PHP-FPM reads it as its author meant it. */
-export function toPhpValue(name: string, value: PhpValue): PhpValue {
-  // A size below 1000 without a unit can only mean megabytes.
-  if (sizeSettings.includes(name) && /^[1-9]\d{0,2}$/.test(String(value))) return `${value}M`;
-  if (typeof value !== "string") return value;
-  if (name === "error_reporting") return evaluateErrorLevel(value) ?? value;
-  return normalizeSize(value);
-}
+import { toPhpValue, uploadSettings, type PhpValue } from "#core/settings/php-value.ts";
 
 /** Why a setting does not do what it says; `null` if it does. */
 export function findPhpProblem(name: string, value: PhpValue, limitMb = uploadMb): string | null {
+  // Names of error levels are right in php.ini, although Nonet converts them to a number.
+  if (name === "error_reporting") return null;
   const intended = toPhpValue(name, value);
-  if (name === "error_reporting") {
-    return typeof intended === "string" ? "PHP has no such error level; write E_ALL & ~E_NOTICE, or a number" : null;
-  }
   if (uploadSettings.includes(name) && exceedsUploadLimit(intended, limitMb)) {
     return `web servers accept at most ${limitMb}M; write ${limitMb}M, or raise the site's upload limit`;
   }
@@ -59,55 +25,5 @@ export const listLowerUploadSettings = (php: Readonly<Record<string, PhpValue>>,
     return bytes !== undefined && bytes > 0 && bytes < limitMb * 1024 ** 2;
   });
 
-/** PHP reads only a whole number and the last letter: 100MB would be 100 bytes, and 1.5G only 1G. */
-function normalizeSize(text: string): string {
-  const [, decimal, unit = ""] = /^\s*(\d+\.\d+)\s*([mg])(?:i?b)?\s*$/i.exec(text) ?? [];
-  if (decimal !== undefined) {
-    const smallerUnit = unit.toUpperCase() === "G" ? "M" : "K";
-    return `${Math.round(Number(decimal) * 1024)}${smallerUnit}`;
-  }
-  return text.replace(/^\s*(\d+)\s*([kmg])i?b\s*$/i, (_, size: string, letter: string) => size + letter.toUpperCase());
-}
-
 const exceedsUploadLimit = (value: PhpValue, limitMb: number): boolean =>
   (parseSize(String(value)) ?? 0) > limitMb * 1024 ** 2;
-
-/** Evaluates an expression such as `E_ALL & ~(E_NOTICE | E_STRICT)`; `null` if it is invalid. */
-function evaluateErrorLevel(text: string): number | null {
-  const tokens = text.match(/\w+|\S/g) ?? [];
-  if (!tokens.every(isKnownToken)) return null;
-
-  const isWellFormed = /^(?:[~(\s]*\w+[)\s]*(?:[&|^](?!\s*$)|$))+$/.test(text);
-  if (!isWellFormed) return null;
-
-  const level = consumeExpression(tokens);
-  return tokens.length === 0 ? level : null;
-}
-
-function isKnownToken(token: string): boolean {
-  const isWord = /^\w/.test(token);
-  return !isWord || token in errorLevels || /^\d+$/.test(token);
-}
-
-/** Removes an expression from the front of `tokens`, and evaluates it from left to right as `php.ini` does. */
-function consumeExpression(tokens: string[]): number {
-  let result = consumeOperand(tokens);
-  while (["&", "|", "^"].includes(tokens[0] ?? "")) {
-    const operator = tokens.shift();
-    const operand = consumeOperand(tokens);
-    if (operator === "&") result &= operand;
-    else if (operator === "|") result |= operand;
-    else result ^= operand;
-  }
-  return result;
-}
-
-function consumeOperand(tokens: string[]): number {
-  const token = tokens.shift() ?? "";
-  if (token === "~") return ~consumeOperand(tokens);
-  if (token !== "(") return errorLevels[token] ?? Number(token);
-
-  const result = consumeExpression(tokens);
-  tokens.shift(); // The closing parenthesis.
-  return result;
-}
