@@ -77,6 +77,7 @@ const monitor = new Monitor(
     features,
     settings: () => ({ interval: 5, off: [] }),
     record: (...samples) => state.metricHistory.add(...samples),
+    onDecision: () => undefined,
     onRound: (round) => {
       countRound(round);
       seen.clusters += 1;

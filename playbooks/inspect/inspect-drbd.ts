@@ -1,3 +1,4 @@
+import { isOfKind } from "#cluster/observation/finding.ts";
 import { nodesWith, type Cluster } from "#core/cluster/cluster.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";
 import type { PlanContext } from "#core/run/playbook.ts";
@@ -30,7 +31,7 @@ export async function drbdReport(context: PlanContext, cluster: Cluster): Promis
   const findings = [...findSyncProblems(cluster.blueprint.name, "nfs", observations), ...ofDisks];
   const standby = nodesWith(cluster, "nfs").find(({ name }) => !promoted.includes(name));
   // Disks that only differ are compared when they connect anew.
-  const isOnlyDifferent = ofDisks.length > 0 && ofDisks.every(({ about = "" }) => about.startsWith("differs "));
+  const isOnlyDifferent = ofDisks.length > 0 && ofDisks.every((finding) => isOfKind(finding, "storage differs"));
   const report = { findings, table: drbdTable(observations) };
   if (!isOnlyDifferent || standby === undefined) return report;
   return { ...report, next: [findWayOut("stray", cluster.blueprint.name, standby.name)] };

@@ -84,7 +84,7 @@ export async function failoverReport(
   if (database?.readOnly !== true) return report;
   const lag = describeLag(survivor.node, database, describeApplier(valueIfKnown(survivor.work) ?? []));
   const obstacles = findReplicaProblems(cluster, survivor.node, database).map((finding) =>
-    isAboutLag(finding) ? degraded(`a takeover would wait, because ${lag}`, finding.about) : finding,
+    isAboutLag(finding) ? degraded(`a takeover would wait, because ${lag}`) : finding,
   );
   return { ...report, findings: [...obstacles, ...report.findings] };
 }

@@ -58,6 +58,11 @@ export function startBackgroundWork(
     settings: () => current().watch,
     record: (...samples) => state.metricHistory.add(...samples),
     onRound: createMonitorMetrics(metrics),
+    onDecision: ({ key, message, reason }, cluster) =>
+      log[message === "none" ? "debug" : "info"](
+        { cluster, alert: key, decision: message, reason },
+        "Monitoring has decided about the message of an alert.",
+      ),
     onError: (error, cluster) => log.error({ err: error, cluster }, "Monitoring failed to check a cluster."),
   });
   // The result of a change waits for the next round.

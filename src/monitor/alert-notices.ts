@@ -1,10 +1,10 @@
 import { alertNoticeKey } from "#core/monitoring/monitoring.ts";
 import { type IncidentState } from "./incident-state.ts";
 import { findRootCause, isSameFinding, type Incident } from "#cluster/health/alerts/incidents.ts";
-import { findOutcome, findWording } from "#cluster/observation/alert-wording.ts";
+import { findWording } from "#cluster/observation/alert-wording.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import { fitsPhone } from "#core/cards/title-width.ts";
-import { findScope } from "#core/monitoring/alert-kinds.ts";
+import { findDefinition, findScope } from "#core/monitoring/alert-kinds.ts";
 import { writeCardParts } from "#core/monitoring/card-parts.ts";
 import type { IncidentCard } from "./incident-card.ts";
 import { describeVisitorImpact } from "./visitor-impact.ts";
@@ -83,7 +83,7 @@ export function incidentResolution(
   const parts = writeCardParts({
     headline: findWording(cause).headline,
     ...(closedBecause === undefined && { "all-clear": fitsPhone(`${cluster}: ${timed}`) ? timed : recovery }),
-    outcome: cause.kind === "moved" ? describeHolder(observation, cause) : findOutcome(cause),
+    outcome: cause.kind === "moved" ? describeHolder(observation, cause) : findDefinition(cause).outcome,
     "closed because": closedBecause,
     visitors: describeVisitorImpact(observation, ["measured"]),
   });

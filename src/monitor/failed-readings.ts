@@ -1,5 +1,4 @@
-import type { Alert, CheckResult } from "#cluster/observation/alert.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
+import { createAlert, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
 import type { CheckStates, FailedReading } from "#cluster/observation/periodic-check.ts";
 import { isInService } from "#core/cluster/cluster.ts";
 import { nameSome } from "#core/util/format.ts";
@@ -36,13 +35,14 @@ export function checkFailedReadings(cluster: string, states: CheckStates): Check
   const [first] = lasting;
   if (first === undefined) return { alerts: [], unknown: [] };
   const nameAll = (part: "check" | "node") => nameSome([...new Set(lasting.map((one) => one[part]))]);
-  const alert: Alert = {
-    ...identifyAlert("unchecked", {}),
-    severity: "warning",
-    title: `Nonet cannot check ${nameAll("check")} on ${nameAll("node")}`,
-    text: "A fault there would go unnoticed. If the check timed out, look for an overloaded node or a program that hangs.",
-    facts: lasting.map(({ check, node, why }) => [`${check} on ${node}`, why]),
-    next: { command: `/inspect node ${cluster} ${first.node}`, label: `Inspect ${first.node}` },
-  };
+  const alert: Alert = createAlert(
+    "unchecked",
+    {},
+    {
+      title: `Nonet cannot check ${nameAll("check")} on ${nameAll("node")}`,
+      facts: lasting.map(({ check, node, why }) => [`${check} on ${node}`, why]),
+      next: { command: `/inspect node ${cluster} ${first.node}`, label: `Inspect ${first.node}` },
+    },
+  );
   return { alerts: [alert], unknown: [] };
 }

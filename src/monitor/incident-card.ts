@@ -1,12 +1,12 @@
 import type { Alert } from "#cluster/observation/alert.ts";
-import { diskKinds, isAboutPages, listCauses, splitKinds } from "#cluster/health/alerts/consequences.ts";
+import { isAboutPages, listCauses } from "#cluster/health/alerts/consequences.ts";
 import { findTroubledRole, isSameFinding, findRootCause, type Incident } from "#cluster/health/alerts/incidents.ts";
 import { findWait, type RoleWait } from "#cluster/health/alerts/waits.ts";
-import { findUsualCommand } from "#cluster/health/alerts/usual-commands.ts";
+import { findUsualCommand } from "#cluster/health/alerts/next-command.ts";
 import { findWording } from "#cluster/observation/alert-wording.ts";
 import { fitsPhone } from "#core/cards/title-width.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
-import { findScope } from "#core/monitoring/alert-kinds.ts";
+import { hasTrait, findScope } from "#core/monitoring/alert-kinds.ts";
 import { nameSome, pluralize } from "#core/util/format.ts";
 import { describeVisitorImpact } from "./visitor-impact.ts";
 
@@ -108,9 +108,9 @@ function listTitles(alerts: readonly Alert[]): string {
 
 /** The alert whose command comes first: nothing can be repaired on a node that does not answer. */
 function findMostPressing(lead: Alert, alerts: readonly Alert[], wait: RoleWait | undefined): Alert {
-  if (splitKinds.includes(lead.kind)) return lead;
+  if (hasTrait(lead, "splitBrain")) return lead;
   // Other symptoms than a full disk are repaired on all nodes at once.
-  const needsAll = wait?.code === "drain" || (findScope(lead) === "symptom" && !diskKinds.includes(lead.kind));
+  const needsAll = wait?.code === "drain" || (findScope(lead) === "symptom" && !hasTrait(lead, "diskTrouble"));
   const gone = alerts.find(({ kind, node }) => kind === "node gone" && (node === lead.node || needsAll));
   const awaited = alerts.find(({ kind, node }) => kind === "sync waits" && node === gone?.node);
   return awaited ?? gone ?? alerts.find(({ next }) => next != null) ?? lead;

@@ -1,3 +1,4 @@
+import { hasTrait } from "#core/monitoring/alert-kinds.ts";
 import type { Alert } from "#cluster/observation/alert.ts";
 import { formatUtcTime } from "#core/util/format.ts";
 import type { AlertTransition } from "#cluster/health/alerts/alert-state.ts";
@@ -104,7 +105,7 @@ function placeAlert(
 /** Whether it only shows a lost node on its way back. The takeover, and a site that is down, are worth a line. */
 function isPartOfHealing({ history, since }: IncidentState, alert: Alert, now: number): boolean {
   if (alert.severity === "critical" || now - since >= healingMs) return false;
-  if (["node gone", "moved", "site down"].includes(alert.kind)) return false;
+  if (hasTrait(alert, "milestone")) return false;
   // A node may be back before its loss is confirmed.
   const losses = history.filter(({ kind }) => kind === "node gone" || kind === "moved");
   return losses.some((loss) => isAboutPages(alert) || isConsequence(alert, { ...loss, kind: "node gone" }));

@@ -3,7 +3,7 @@ import type { RegionOutage } from "./region-outage.ts";
 import type { NodeLosses } from "#cluster/health/alerts/lost-nodes.ts";
 import type { SiteHealth } from "#core/monitoring/site-health.ts";
 import { beginIncident, type IncidentState } from "./incident-state.ts";
-import { parseAlertKey } from "#core/monitoring/alert-kinds.ts";
+import { alertKinds, type AlertSubject, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
 import type { Services } from "#core/run/services.ts";
 import type { ChangingRun, Mute, ClusterSnapshot } from "#core/monitoring/monitoring.ts";
 import type { AlertStates } from "#cluster/health/alerts/alert-state.ts";
@@ -62,23 +62,25 @@ export const initialMonitorState: MonitorState = {
   regionOutage: null,
 };
 
-/** Completes what earlier versions stored: their alerts have only a key, and each that was reported has a card of its own. */
+/** Earlier versions stored an alert with its key alone, or with a kind that has since been divided. */
+const restoreAlert = <T extends AlertSubject>(alert: T): T =>
+  alertKinds.includes(alert.kind) ? alert : { ...alert, ...parseAlertKey(alert.key) };
+
+/** Completes what earlier versions stored. Before there were incidents, each alert that was reported had a card of its own. */
 export function restoreMonitorState(stored: Partial<MonitorState> | null): MonitorState {
-  const state = { ...initialMonitorState, ...stored };
-  if (stored?.incidents !== undefined) return state;
-  const typed = Object.values(state.alerts).map((one) => ({
-    ...one,
-    alert: { ...parseAlertKey(one.alert.key), ...one.alert },
-  }));
-  const incidents = typed.flatMap(({ alert, since, changedAt, told }) =>
-    told === null
-      ? []
-      : {
-          ...beginIncident(alert, since, changedAt),
-          shown: { urgency: told.severity, wait: null, hash: "", at: changedAt },
-        },
-  );
-  return { ...state, alerts: Object.fromEntries(typed.map((one) => [one.alert.key, one])), incidents };
+  const states = Object.values(stored?.alerts ?? {}).map((one) => ({ ...one, alert: restoreAlert(one.alert) }));
+  const incidents =
+    stored?.incidents?.map((one) => ({ ...one, history: one.history.map(restoreAlert) })) ??
+    states.flatMap(({ alert, since, changedAt, told }) =>
+      told === null
+        ? []
+        : {
+            ...beginIncident(alert, since, changedAt),
+            shown: { urgency: told.severity, wait: null, hash: "", at: changedAt },
+          },
+    );
+  const alerts = Object.fromEntries(states.map((one) => [one.alert.key, one]));
+  return { ...initialMonitorState, ...stored, alerts, incidents };
 }
 
 export interface CheckRoundContext {

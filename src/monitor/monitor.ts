@@ -10,6 +10,7 @@ import { HeartbeatMonitor } from "./heartbeats.ts";
 import { createProviderCache, type ProviderCache } from "./provider-cache.ts";
 import { restoreMonitorState, type MonitorState, type CheckRoundContext } from "./monitor-state.ts";
 import { runCheckRound } from "./check-round.ts";
+import type { IncidentDecision } from "./report-incidents.ts";
 import type { MonitoredFeature } from "./monitored-feature.ts";
 
 /** Milliseconds between two checks of the schedule. */
@@ -41,6 +42,8 @@ export interface MonitorOptions {
   /** Stores metrics. `at` in milliseconds since 1970. */
   readonly record: (cluster: string, samples: readonly MetricSample[], at: number) => Promise<void>;
   readonly onRound: (round: CheckRound) => void;
+  /** Receives what each round has decided about the message of each incident. */
+  readonly onDecision: (decision: IncidentDecision, cluster: string) => void;
   readonly onError: (error: unknown, cluster: string | null) => void;
 }
 
@@ -152,7 +155,7 @@ export class Monitor {
   }
 
   async #runRound(name: string, signal: AbortSignal): Promise<void> {
-    const { services, monitorStore, mutes, features, settings, record, onRound } = this.#options;
+    const { services, monitorStore, mutes, features, settings, record, onRound, onDecision } = this.#options;
     const began = services.clock.now();
     this.#next.set(name, began + settings().interval * 1000);
     const cluster = await this.#loadBuilt(name);
@@ -173,7 +176,7 @@ export class Monitor {
     };
     // Only check rounds write it.
     const before = restoreMonitorState(memory as Partial<MonitorState> | null);
-    const { kept, samples, isHurried } = await runCheckRound(context, cluster, before);
+    const { kept, samples, decisions, isHurried } = await runCheckRound(context, cluster, before);
     signal.throwIfAborted();
     this.#heartbeats.follow(cluster, kept.round.silent);
     if (isHurried) this.checkSoon(name);
@@ -181,6 +184,7 @@ export class Monitor {
       this.#pausedUntil.set(name, began + settings().interval * busyFactor * 1000);
     if (!(await monitorStore.keep(name, kept))) return;
     onRound(kept.round);
+    for (const decision of decisions) onDecision(decision, name);
     await record(name, samples, kept.round.at);
   }
 

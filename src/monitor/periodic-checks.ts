@@ -42,7 +42,6 @@ import { listRoomFacts, toRoomReading } from "#cluster/health/room.ts";
 /** Changed firewall rules are urgent, and cheap to read. */
 const firewall = periodicCheck({
   name: "firewall",
-  keyPrefixes: ["firewall"],
   everyMs: 5 * minuteMs,
   facts: (cluster, node) => [firewallState(firewallRules(cluster, node), cluster.blueprint.firewall?.chains)],
   evaluate: (readings, { cluster }) => ({
@@ -53,7 +52,6 @@ const firewall = periodicCheck({
 /** A key that an intruder or a former colleague left on a node. */
 const rootKeys = periodicCheck({
   name: "root keys",
-  keyPrefixes: ["root-key"],
   everyMs: 5 * minuteMs,
   readExternal: ({ vault }, { blueprint }) => vault.botPublicKeys(blueprint.name),
   facts: () => [rootKeysFact],
@@ -67,7 +65,6 @@ const rootKeys = periodicCheck({
 /** A runaway log can fill a small disk within minutes. */
 const disks = periodicCheck({
   name: "disks",
-  keyPrefixes: ["disk", "share"],
   everyMs: 2 * minuteMs,
   facts: () => [fileSystems, siteShares, largestFiles("/", true)],
   evaluate: (readings, { cluster, now, before }) => {
@@ -99,7 +96,6 @@ const disks = periodicCheck({
 /** Data grows over weeks. */
 const room = periodicCheck({
   name: "room",
-  keyPrefixes: ["room"],
   everyMs: 15 * minuteMs,
   readExternal: async ({ vault }, { blueprint }) => (await vault.backups.read(blueprint.name)) !== null,
   facts: (_cluster, node) => listRoomFacts(node),
@@ -115,7 +111,6 @@ const room = periodicCheck({
 
 const hosts = periodicCheck({
   name: "machines",
-  keyPrefixes: ["memory", "oom", "query", "units", "variables"],
   everyMs: minuteMs,
   facts: (_cluster, { role }) => (role === "db" ? ([hostState, databaseVariables] as const) : ([hostState] as const)),
   evaluate: (readings, { cluster, before }) => {
@@ -137,7 +132,6 @@ const hosts = periodicCheck({
 
 const clocks = periodicCheck({
   name: "clocks",
-  keyPrefixes: ["clock"],
   everyMs: 5 * minuteMs,
   facts: () => [clockState],
   evaluate: (readings) => {
@@ -149,7 +143,6 @@ const clocks = periodicCheck({
 /** Nagios runs its checks every 30 s. */
 const nagios = periodicCheck({
   name: "nagios",
-  keyPrefixes: ["nagios", "monitoring"],
   everyMs: minuteMs,
   facts: (_cluster, { role }) => (role === "admin" ? [nagiosState] : null),
   evaluate: (readings, { cluster }) => ({
@@ -160,7 +153,6 @@ const nagios = periodicCheck({
 /** It opens every table. Small tables without a key are left to inspections. */
 const tables = periodicCheck({
   name: "tables",
-  keyPrefixes: ["tables"],
   everyMs: hourMs,
   facts: (_cluster, { role }) => (role === "db" ? [tableRisks] : null),
   evaluate: (readings, { cluster }) => {
@@ -175,7 +167,6 @@ const tables = periodicCheck({
 /** Nodes update their package lists once a day. */
 const packages = periodicCheck({
   name: "updates",
-  keyPrefixes: ["updates", "restart"],
   everyMs: 6 * hourMs,
   facts: () => [updates, restarts],
   evaluate: (readings) => ({
@@ -189,7 +180,6 @@ const packages = periodicCheck({
 /** Certificates on the nodes and in the bot's store. */
 const certificateExpiry = periodicCheck({
   name: "certificates",
-  keyPrefixes: ["certificate"],
   everyMs: 6 * hourMs,
   readExternal: async ({ vault }, { blueprint }) => vault.secrets(blueprint.name),
   facts: (cluster, { role }) => [certificates(watchedCertificates(cluster, role)), clockState],
@@ -208,7 +198,6 @@ const certificateExpiry = periodicCheck({
 /** Nonet orders and renews certificates itself; people hear of it when something keeps it from that. */
 const siteCertificate = periodicCheck({
   name: "site certificate",
-  keyPrefixes: ["site-certificate"],
   // Somebody may be waiting for it.
   everyMs: minuteMs,
   readExternal: async ({ vault: { sites } }, { blueprint: { name } }) => {
@@ -221,7 +210,6 @@ const siteCertificate = periodicCheck({
 /** Linode announces maintenance days ahead, except in emergencies. */
 const maintenance = periodicCheck({
   name: "maintenance",
-  keyPrefixes: ["maintenance", "provider"],
   everyMs: 15 * minuteMs,
   readExternal: ({ cloud }, _cluster, context) => cloud.maintenance(context),
   evaluate: (_answers, { cluster, now, external }) => ({ results: [checkMaintenance(cluster, external, now)] }),
@@ -230,7 +218,6 @@ const maintenance = periodicCheck({
 /** Linode's API tokens end after six months, unless their owner chose otherwise. */
 const apiTokens = periodicCheck({
   name: "API tokens",
-  keyPrefixes: ["token"],
   everyMs: 6 * hourMs,
   readExternal: async ({ cloud, vault }, _cluster, context) => findApiTokens(cloud, vault.fencing(), context),
   evaluate: (_answers, { cluster, now, external }) => ({

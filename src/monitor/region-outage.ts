@@ -1,16 +1,16 @@
-import { activeAlerts, type AlertStates } from "#cluster/health/alerts/alert-state.ts";
-import { aftermathMs, isFromNagios } from "#cluster/health/alerts/consequences.ts";
+import { activeAlerts } from "#cluster/health/alerts/alert-state.ts";
+import { aftermathMs } from "#cluster/health/alerts/consequences.ts";
 import { isRegionFailover } from "#cluster/health/alerts/moving-runs.ts";
-import type { RegionTrouble } from "#cluster/health/region/check-region.ts";
 import { reportMove, reportReturn } from "#cluster/health/region/region-alerts.ts";
 import type { Alert, CheckResult } from "#cluster/observation/alert.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
 import { roles } from "#core/cluster/cluster.ts";
-import { findScope, type AlertKind, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { hasTrait, findScope, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { healingMs } from "#core/monitoring/monitoring.ts";
 import { findWorstState } from "#core/monitoring/site-health.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import type { WeighedRound } from "./weigh-round.ts";
 
 /** The last time that a region was silent or was left; plain JSON, stored. Times are milliseconds since 1970. */
 export interface RegionOutage {
@@ -25,26 +25,14 @@ const noticingMs = 45_000;
 /** The time that the nodes get to boot and to form their pairs. */
 const startingMs = 5 * minuteMs;
 
-/** These alerts are about the account or the bot, and so hold in any region. */
-const independentKinds = new Set<AlertKind>(["region", "token", "clock bot", "shared certificate"]);
-
 /** Whether the loss of a region or a move to another one explains an alert. */
 const dependsOnRegion = (alert: AlertSubject): boolean =>
-  !independentKinds.has(alert.kind) && (alert.role !== "admin" || isFromNagios(alert));
+  !hasTrait(alert, "independentOfRegion") && (alert.role !== "admin" || hasTrait(alert, "fromNagios"));
 
 /** Whether an alert says that nodes or sites do not work, which the alert of their region says for all of them. */
 export const isPartOfOutage = (alert: AlertSubject): boolean =>
   dependsOnRegion(alert) &&
-  (["role", "visitors"].includes(findScope(alert)) || isFromNagios(alert) || alert.kind === "reach");
-
-interface Round {
-  readonly observation: ClusterObservation;
-  readonly trouble: RegionTrouble | undefined;
-  readonly states: AlertStates;
-  /** The command of the run that changes the cluster. */
-  readonly run: string | null;
-  readonly now: number;
-}
+  (["role", "visitors"].includes(findScope(alert)) || hasTrait(alert, "fromNagios") || alert.kind === "reach");
 
 interface Outcome {
   readonly result: CheckResult;
@@ -53,10 +41,17 @@ interface Outcome {
   readonly isHandedOver?: boolean;
 }
 
+export interface RegionRound extends WeighedRound {
+  readonly region: Outcome;
+}
+
 /** Replaces the alerts of a round by one about the region, from its loss until visitors are served again. */
-export function followRegion(before: RegionOutage | null, found: CheckResult, round: Round): Outcome {
-  const { observation, trouble, states, run, now } = round;
-  const open = activeAlerts(states).map(({ alert }) => alert);
+export const mergeRegionAlerts = (round: WeighedRound): RegionRound => ({ ...round, region: followRegion(round) });
+
+function followRegion(round: WeighedRound): Outcome {
+  const { observation, weighed: found, regionTrouble: trouble, run, now } = round;
+  const before = round.before.regionOutage;
+  const open = activeAlerts(round.before.alerts).map(({ alert }) => alert);
   const isOpen = open.some(({ kind }) => kind === "region");
   const ongoing = before?.endedAt === null ? before : null;
   const since = ongoing?.since ?? now;
@@ -77,7 +72,7 @@ export function followRegion(before: RegionOutage | null, found: CheckResult, ro
     return { result: holdBack(dependsOnRegion, ...(isDue ? [own] : [])), outage: lasting };
   }
   // Visitors get to the new machines only with the last steps of the run.
-  if (isOpen && run !== null && isRegionFailover(run))
+  if (isOpen && run !== undefined && isRegionFailover(run.command))
     return { result: holdBack(dependsOnRegion, reportMove(observation, true)), outage: lasting };
 
   if (ongoing !== null && isOpen) {
@@ -99,8 +94,8 @@ export function followRegion(before: RegionOutage | null, found: CheckResult, ro
 
 /** How long a check may go on reporting an outage that is over: Nagios and the counts of errors lag, and backups catch up. */
 function findEchoMs(alert: AlertSubject): number {
-  if (alert.kind === "backup") return healingMs;
-  return isFromNagios(alert) || alert.kind === "site errors" ? aftermathMs : 0;
+  if (hasTrait(alert, "catchesUp")) return healingMs;
+  return hasTrait(alert, "reportedLate") ? aftermathMs : 0;
 }
 
 const isServed = (observation: ClusterObservation): boolean =>

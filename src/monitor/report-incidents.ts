@@ -1,45 +1,37 @@
-import type { Alert } from "#cluster/observation/alert.ts";
-import {
-  describeFlapping,
-  describeState,
-  stableMs,
-  type AlertState,
-  type AlertStates,
-  type AlertTransition,
-} from "#cluster/health/alerts/alert-state.ts";
-import { splitKinds } from "#cluster/health/alerts/consequences.ts";
-import { findIncident, findTroubledRole, sortByCause, findRootCause } from "#cluster/health/alerts/incidents.ts";
+import { describeFlapping, describeState, stableMs, type AlertState } from "#cluster/health/alerts/alert-state.ts";
+import { findIncident, findRootCause, sortByCause } from "#cluster/health/alerts/incidents.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
 import { roles } from "#core/cluster/cluster.ts";
-import { findScope, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
+import type { SuggestedCommand } from "#core/command/action.ts";
+import { findScope } from "#core/monitoring/alert-kinds.ts";
 import { alertNoticeKey, type CheckRoundRecord } from "#core/monitoring/monitoring.ts";
-import { severities, type NoticeInput, type NoticeUpdate } from "#core/monitoring/notice.ts";
+import type { NoticeInput, NoticeUpdate } from "#core/monitoring/notice.ts";
 import { findWorstState } from "#core/monitoring/site-health.ts";
 import { formatDuration } from "#core/util/format.ts";
-import { sha256 } from "#core/util/hash.ts";
-import { minuteMs } from "#core/util/time-units.ts";
 import { alertNotice, describeRecovery, formatTimeline, incidentResolution } from "./alert-notices.ts";
+import type { ConfirmedRound } from "./confirm-alerts.ts";
+import {
+  decideMessage,
+  findUrgency,
+  fingerprintCard,
+  listNewLines,
+  rewriteMs,
+  type Decision,
+  type Situation,
+} from "./decide-message.ts";
 import { describeIncident, type IncidentCard } from "./incident-card.ts";
-import { applyTransitions, type IncidentState, type Urgency } from "./incident-state.ts";
+import { applyTransitions, type IncidentState } from "./incident-state.ts";
 import { listRepairs, relateCards } from "./relate-cards.ts";
 import { describeVisitorImpact } from "./visitor-impact.ts";
 
-/** A role that recovers passes through moments in which nothing is wrong. */
-const settlingMs = 30_000;
-/** Between two rewrites of a card whose alerts are the same: a figure in its title may change in every round. */
-const rewriteMs = minuteMs;
-const urgencies: readonly Urgency[] = [...severities, "emergency"];
+/** For the log. `key` is that of the alert which leads the card. */
+export type IncidentDecision = Decision & { readonly key: string };
 
-interface Round {
-  readonly observation: ClusterObservation;
-  /** What the round has found, confirmed or not. */
-  readonly found: readonly Alert[];
-  readonly memory: AlertStates;
-  readonly transitions: readonly AlertTransition[];
-  readonly now: number;
-  readonly lastRunEnd: number;
-  readonly muted: (key: string) => boolean;
+export interface ReportedRound extends ConfirmedRound {
+  readonly repairs: readonly SuggestedCommand[];
+  readonly decisions: readonly IncidentDecision[];
+  readonly notices: Required<Pick<CheckRoundRecord, "raised" | "updated" | "resolved" | "past">>;
 }
 
 interface Report {
@@ -50,92 +42,82 @@ interface Report {
   readonly resolved?: CheckRoundRecord["resolved"][number];
 }
 
-/** Gives each incident one notice, keeps it true, and resolves it once. */
-export function reportIncidents(before: readonly IncidentState[], round: Round) {
-  const { observation, found, memory, transitions, now, lastRunEnd, muted } = round;
-  const { cluster } = observation;
+/** Groups the alerts into incidents. Gives each incident one notice, keeps it true, and resolves it once. */
+export function reportIncidents(round: ConfirmedRound): ReportedRound {
+  const { cluster, observation, memory, transitions, now, lastRunEnd, muted } = round;
   const unserved = roles.filter((role) => isRoleServed(observation, role) !== true);
   const isServed = unserved.length === 0 && findWorstState(observation.sites) !== "down";
-  const incidents = applyTransitions(before, transitions, { cluster, now, lastRunEnd, unserved, muted }).map(
+  const incidents = applyTransitions(round.incidents, transitions, { cluster, now, lastRunEnd, unserved, muted }).map(
     (incident) => (isServed ? { ...incident, servedAt: now } : incident),
   );
-  const unconfirmed = found.filter((alert) => findScope(alert) === "role" && memory[alert.key]?.open !== true);
+  const unconfirmed = round.region.result.alerts.filter(
+    (alert) => findScope(alert) === "role" && memory[alert.key]?.open !== true,
+  );
   const unsettled = new Set(unconfirmed.map((alert) => findIncident(alert, incidents, now, unserved)));
   const cards = incidents.map((incident) => {
     const states = incident.members.flatMap((key) => memory[key] ?? []);
     const alerts = states.filter(({ open }) => open).map(({ alert }) => alert);
     return { incident, states, alerts, card: describeCard(observation, incident, states) };
   });
-  const reports = relateCards(observation, cards).map(({ incident, states, card }): Report => {
-    const isSettling =
-      findTroubledRole(incident) !== undefined && incident.history.length > 1 && now - incident.changedAt < settlingMs;
-    if (incident.isObsolete !== true && (incident.members.length > 0 || isSettling || unsettled.has(incident)))
-      return reportOpen(incident, states, card, round);
-    return { resolved: incidentResolution(observation, incident) };
+  const reports = relateCards(observation, cards).map(({ incident, states, card }) => {
+    // A mute holds back the calls of a notice by its key, so the key stays until its alert ends.
+    const keepsKey =
+      states.length === 0 || (incident.members.includes(incident.key) && (muted(incident.key) || muted(card.key)));
+    const key = keepsKey ? incident.key : card.key;
+    const situation = {
+      observation,
+      incident,
+      states,
+      card,
+      isMuted: muted(key),
+      hasUnconfirmed: unsettled.has(incident),
+      now,
+    };
+    const decision = decideMessage(situation);
+    return { decision: { ...decision, key }, ...writeReport(situation, decision, key) };
   });
   const joined = new Set(incidents.flatMap(({ history }) => (history.length > 1 ? history.map(({ key }) => key) : [])));
   return {
+    ...round,
     incidents: reports.flatMap(({ incident }) => incident ?? []),
     repairs: listRepairs(observation, cards),
-    raised: reports.flatMap(({ raised }) => raised ?? []),
-    updated: reports.flatMap(({ updated }) => updated ?? []),
-    resolved: reports.flatMap(({ resolved }) => resolved ?? []),
-    past: transitions
-      .filter((one) => one.kind === "resolve")
-      .filter(({ alert }) => joined.has(alert.key))
-      .map(({ alert: { key, title }, since, until }) => ({ key, title, raisedAt: since, resolvedAt: until })),
+    decisions: reports.map(({ decision }) => decision),
+    notices: {
+      raised: reports.flatMap(({ raised }) => raised ?? []),
+      updated: reports.flatMap(({ updated }) => updated ?? []),
+      resolved: reports.flatMap(({ resolved }) => resolved ?? []),
+      past: transitions
+        .filter((one) => one.kind === "resolve")
+        .filter(({ alert }) => joined.has(alert.key))
+        .map(({ alert: { key, title }, since, until }) => ({ key, title, raisedAt: since, resolvedAt: until })),
+    },
   };
 }
 
-function reportOpen(
-  incident: IncidentState,
-  states: readonly AlertState[],
-  card: IncidentCard,
-  { observation, now, muted }: Round,
-): Report {
-  const { name } = observation.cluster.blueprint;
-  const { shown, since, news, history } = incident;
-  // A mute holds back the calls of a notice by its key, so the key stays until its alert ends.
-  const keepsKey =
-    states.length === 0 || (incident.members.includes(incident.key) && (muted(incident.key) || muted(card.key)));
-  const key = keepsKey ? incident.key : card.key;
-  const own = findUrgency(observation, incident, states);
-  // The newest card must not look harmless.
-  const isPostedInOutage =
-    card.isDuringOutage === true && (shown === null || news !== null || shown.urgency === "critical");
-  const urgency = own === "warning" && isPostedInOutage ? "critical" : own;
-  const severity = urgency === "emergency" ? "critical" : urgency;
-  const isMoreUrgent = shown !== null && urgencies.indexOf(urgency) > urgencies.indexOf(shown.urgency);
-  const isNews = news !== null && !muted(key);
-  const lead = parseAlertKey(incident.key);
-  const node = findScope(lead) === "role" ? lead.node : undefined;
-  const isAnotherLost = states.some(
-    ({ alert, changedAt }) => alert.kind === "node gone" && alert.node !== node && changedAt === now,
-  );
-  const isOutage = urgency === "emergency" || card.isDuringOutage === true;
-  const escalates =
-    severity !== "info" &&
-    !muted(key) &&
-    (isMoreUrgent || news === severity || (isNews && (isAnotherLost || isOutage)));
-  // The card of a single alert is its whole story.
-  const lines = history.length > 1 ? incident.timeline : [];
-  const hash = hashCard(card);
-  const gist = JSON.stringify([card.wait, card.next?.command, card.impact, card.elsewhere]);
-  const isOutdated =
-    shown === null || (shown.gist ?? gist) !== gist || (shown.hash !== hash && now - shown.at >= rewriteMs);
-  if (!isOutdated && !escalates && lines.length === 0 && incident.changedAt < now) return { incident };
+/** Carries out a decision: the notice to store, and the incident with what its card then says. */
+function writeReport(situation: Situation, { message, reason }: Decision, key: string): Report {
+  const { observation, incident, states, card, now } = situation;
+  if (message === "none") return { incident };
+  if (reason === "over") return { resolved: incidentResolution(observation, incident) };
 
+  const { name } = observation.cluster.blueprint;
+  const { shown, since } = incident;
+  const urgency = findUrgency(situation);
+  const severity = urgency === "emergency" ? "critical" : urgency;
   const level = states.some(({ open }) => open) ? severity : states.length === 0 ? "info" : "warning";
+  const lines = listNewLines(incident);
   const notice = { ...alertNotice(name, { ...card, key, severity }, since, level), ...formatTimeline(lines) };
-  const postedAt = shown === null || (isNews && escalates) ? now : (shown.postedAt ?? shown.at);
+  const postedAt = shown === null || reason === "serious new fault" ? now : (shown.postedAt ?? shown.at);
   const next = {
     ...incident,
     key,
     news: null,
     timeline: incident.timeline.slice(lines.length),
-    shown: { urgency, wait: card.wait, hash, gist, at: shown === null ? now - rewriteMs : now, postedAt },
+    shown: { urgency, wait: card.wait, ...fingerprintCard(card), at: shown === null ? now - rewriteMs : now, postedAt },
   };
-  if (shown === null) return { incident: next, raised: notice };
+  if (reason === "first report") return { incident: next, raised: notice };
+  const escalates = reason === "serious new fault" || reason === "more urgent";
+  const isNews = reason === "serious new fault" || reason === "minor new fault";
   return { incident: next, updated: { key: alertNoticeKey(name, incident.key), notice, escalates, isNews } };
 }
 
@@ -156,22 +138,4 @@ function describeCard(
   const headline = `${describeRecovery(observation, incident)}${flapping === undefined ? "" : ", for now"}`;
   const impact = describeVisitorImpact(observation, ["measured"]);
   return { ...cause, title: headline, headline, impact, text, next: null, more: [], wait: null };
-}
-
-function findUrgency(observation: ClusterObservation, incident: IncidentState, states: readonly AlertState[]): Urgency {
-  const critical = states.filter(({ told }) => told?.severity === "critical").map(({ alert }) => alert);
-  if (critical.length === 0) return incident.history.every(({ severity }) => severity === "info") ? "info" : "warning";
-  const role = findTroubledRole(incident);
-  const isEmergency =
-    incident.shown?.urgency === "emergency" ||
-    critical.some(({ kind }) => kind === "site down" || splitKinds.includes(kind)) ||
-    // Only with a new alert: a planned failover interrupts the role, too.
-    (role !== undefined && isRoleServed(observation, role) === false && incident.changedAt > (incident.shown?.at ?? 0));
-  return isEmergency ? "emergency" : "critical";
-}
-
-function hashCard({ kind, title, impact, text, diff, next, facts = [], wait }: IncidentCard): string {
-  // The values of facts are kept up to date only where people decide by them whether to go on waiting.
-  const shown = wait === null && kind !== "region" ? facts.map(([name]) => name) : facts;
-  return sha256(JSON.stringify([title, impact, text, diff, next?.command, shown])).slice(0, 12);
 }

@@ -1,4 +1,4 @@
-import type { VisitorEffect } from "#cluster/observation/alert-wording.ts";
+import type { VisitorEffect } from "#core/monitoring/alerts/definition.ts";
 import { describeSite } from "#cluster/health/consistency/incident.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";

@@ -1,37 +1,36 @@
+import type { CheckedRound } from "./find-alerts.ts";
+import { hasTrait } from "#core/monitoring/alert-kinds.ts";
 import { findLateReports, listRecentCauses } from "#cluster/health/alerts/late-reports.ts";
-import { isFromNagios, unservedKinds } from "#cluster/health/alerts/consequences.ts";
 import { listUnexplained } from "#cluster/health/alerts/moving-runs.ts";
-import type { ChangingRun } from "#core/monitoring/monitoring.ts";
 import { roles } from "#core/cluster/cluster.ts";
 import { weekMs } from "#core/util/time-units.ts";
 import { isExcusedBy, listExcused } from "#cluster/health/drained-nodes.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
-import { trackLosses, weighAlerts } from "#cluster/health/alerts/lost-nodes.ts";
+import { trackLosses, weighAlerts, type NodeLosses } from "#cluster/health/alerts/lost-nodes.ts";
 import { activeAlerts } from "#cluster/health/alerts/alert-state.ts";
 import type { CheckResult, Alert } from "#cluster/observation/alert.ts";
 import type { UnattendedRecovery } from "./monitored-feature.ts";
-import type { CheckRoundContext, MonitorState } from "./monitor-state.ts";
+import type { CheckRoundContext } from "./monitor-state.ts";
 import { type ClusterObservation, providerMachine } from "#cluster/observation/observation.ts";
 
 const noRecovery: UnattendedRecovery = { isActive: false, hasUnwatchedRun: false, hint: null };
 
-interface Round {
-  readonly observation: ClusterObservation;
-  readonly before: MonitorState;
-  /** Names of the nodes that were queried. */
-  readonly asked: readonly string[];
-  /** The run that changes the cluster. */
-  readonly run: ChangingRun | undefined;
-  readonly now: number;
+export interface WeighedRound extends CheckedRound {
+  readonly weighed: CheckResult;
+  /** Whether an alert ends although its own check is incomplete. */
+  readonly isOver: (alert: Alert) => boolean;
+  readonly losses: NodeLosses;
+  /** As in `MonitorState`. */
+  readonly hintedAt: number;
 }
 
-/** Decides which of the alerts of a check round wake somebody. Returns them with what the next round needs to know. */
+/** Decides which of the alerts wake somebody, and drops those that a drain or an earlier fault explains. */
 export async function weighRound(
   { services, features }: CheckRoundContext,
-  found: CheckResult,
-  { observation, before, asked, run, now }: Round,
-) {
-  const { cluster } = observation;
+  round: CheckedRound,
+): Promise<WeighedRound> {
+  const { cluster, observation, before, found, run, now } = round;
+  const asked = round.replies.flatMap((reply) => (reply.tookMs === null ? [] : reply.observation.node.name));
   const recovering = features.find((feature) => feature.readRecovery !== undefined);
   const recovery = (await recovering?.readRecovery?.(services, cluster, now, run?.command ?? null)) ?? noRecovery;
   const open = activeAlerts(before.alerts).map(({ alert, since }) => ({ ...alert, since }));
@@ -56,7 +55,7 @@ export async function weighRound(
   const unexplained = run === undefined ? [] : listUnexplained(run, cluster, weighed);
   const alerts = weighed.map((alert): Alert => {
     // A run that nobody watches explains no outage.
-    const isOutage = alert.severity === "critical" && !isFromNagios(alert);
+    const isOutage = alert.severity === "critical" && !hasTrait(alert, "fromNagios");
     if (unexplained.includes(alert) || (recovery.hasUnwatchedRun && isOutage && (!recovery.takesNodesOut || !isServed)))
       return { ...alert, always: true };
     return couldBoot(alert) ? { ...alert, text: `${alert.text} ${recovery.hint}` } : alert;
@@ -67,7 +66,8 @@ export async function weighRound(
     ...(isRoleServed(observation, "web") === undefined ? ["outage web"] : []),
   ];
   return {
-    result: { alerts, unknown },
+    ...round,
+    weighed: { alerts, unknown },
     isOver: (alert: Alert) => isExcusedBy(drained, alert) || isServedAgain(observation, alert),
     losses,
     hintedAt: weighed.some(couldBoot) ? now : before.hintedAt,
@@ -75,4 +75,4 @@ export async function weighRound(
 }
 
 const isServedAgain = (observation: ClusterObservation, { kind, role }: Alert): boolean =>
-  role !== undefined && unservedKinds.includes(kind) && isRoleServed(observation, role) === true;
+  role !== undefined && hasTrait({ kind }, "roleUnserved") && isRoleServed(observation, role) === true;

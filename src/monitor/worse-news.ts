@@ -1,28 +1,8 @@
 import type { Alert } from "#cluster/observation/alert.ts";
-import {
-  aftermathMs,
-  isAboutPages,
-  isConsequence,
-  isFromNagios,
-  listCauses,
-  unservedKinds,
-} from "#cluster/health/alerts/consequences.ts";
+import { aftermathMs, isAboutPages, isConsequence, listCauses } from "#cluster/health/alerts/consequences.ts";
 import type { Incident } from "#cluster/health/alerts/incidents.ts";
-import type { AlertKind } from "#core/monitoring/alert-kinds.ts";
+import { hasTrait } from "#core/monitoring/alert-kinds.ts";
 import { healingMs } from "#core/monitoring/monitoring.ts";
-
-/** A pair shows that it has lost a node before Nonet has confirmed that. */
-const signsOfLoss: readonly AlertKind[] = [
-  "moved",
-  "pair unseen",
-  "pair votes",
-  "pair quorum",
-  "fencing pending",
-  "sync fenced",
-];
-
-/** What goes wrong on a node by itself, and not because its peer is lost. */
-const nodeFaults: readonly AlertKind[] = ["node gone", "node service", "database server", "pair corosync"];
 
 /** As in `IncidentState`. */
 interface ShownIncident extends Incident {
@@ -46,18 +26,18 @@ export function isWorseNews(incident: ShownIncident, alert: Alert, { since, now,
   const { members, history, changedAt, shown, servedAt = 0 } = incident;
   if (shown === null || alert.severity === "info" || members.includes(alert.key)) return false;
   const postedAt = shown.postedAt ?? shown.at;
-  if (alert.kind === "site down" || unservedKinds.includes(alert.kind)) return servedAt >= postedAt;
+  if (alert.kind === "site down" || hasTrait(alert, "roleUnserved")) return servedAt >= postedAt;
   // The result of that run stands below the card, and people take what it has ended for repaired.
-  const isAfterRun = lastRunEnd > postedAt && !isFromNagios(alert);
+  const isAfterRun = lastRunEnd > postedAt && !hasTrait(alert, "fromNagios");
   if (!isAfterRun && since <= postedAt) return false;
   const isLate = now - changedAt >= (alert.severity === "critical" ? aftermathMs : healingMs);
   const open = history.filter(({ key }) => members.includes(key));
   const causes = isAfterRun ? open : history;
   if (listCauses(alert, causes, isLate ? "follows" : "results").length > 0) return false;
   // Nagios takes minutes to confirm a failing page, of which the card may long have told.
-  if (isAboutPages(alert)) return isLate && !(isFromNagios(alert) && listCauses(alert, open).length > 0);
+  if (isAboutPages(alert)) return isLate && !(hasTrait(alert, "fromNagios") && listCauses(alert, open).length > 0);
   if (isLate || isAfterRun || history.some(({ key }) => key === alert.key)) return true;
-  if (nodeFaults.includes(alert.kind) && history.some(({ kind }) => nodeFaults.includes(kind))) return true;
+  if (hasTrait(alert, "nodeFault") && history.some((one) => hasTrait(one, "nodeFault"))) return true;
   const explained = history.filter((one) => isAboutPages(one) || isConsequence(one, alert));
-  return !explained.some(({ kind }) => alert.kind !== "node gone" || signsOfLoss.includes(kind));
+  return !explained.some((one) => alert.kind !== "node gone" || hasTrait(one, "signOfLoss"));
 }

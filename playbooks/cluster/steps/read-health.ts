@@ -6,10 +6,10 @@ import { describeLock } from "#core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "#core/cards/drawing.ts";
 import { SuggestedCommand } from "#core/command/action.ts";
 import { Table } from "#core/cards/table.ts";
-import { degraded, findWorstLevel, isFine, summarizeFindings, type Finding } from "#cluster/observation/finding.ts";
+import { problem, findWorstLevel, isFine, summarizeFindings, type Finding } from "#cluster/observation/finding.ts";
 import { topologyDrawing } from "#cluster/health/consistency/drawing.ts";
 import { clusterConsistency } from "#cluster/health/consistency/rows.ts";
-import { parseAlertKey } from "#core/monitoring/alert-kinds.ts";
+import { hasTrait, identifyAlert, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
 import { listSiteRows, listUpstreamRows } from "#cluster/health/consistency/visitors.ts";
 import { activeUpstreams } from "#cluster/balancer/ops/facts/nginx-upstreams.ts";
 import { describeBackups } from "#features/backups/checks/observe-backups.ts";
@@ -18,8 +18,8 @@ import { findSiteHelp } from "#features/hosting/availability/checks/site-alerts.
 import { observeWithSites } from "#features/hosting/availability/checks/survey-sites.ts";
 import { listOpenProblems, type ActiveAlert, type CheckRound } from "#core/monitoring/monitoring.ts";
 import { formatDuration, formatUtcTime } from "#core/util/format.ts";
-import { ConsistencyRow, createRow, type ClusterObservation } from "#cluster/observation/observation.ts";
-import { alertKeyOf, diskSpaceRows, helpfulCommands, leftOutRows } from "#cluster/health/alerts/consistency.ts";
+import { nodeRowKey, ConsistencyRow, createRow, type ClusterObservation } from "#cluster/observation/observation.ts";
+import { diskSpaceRows, helpfulCommands, leftOutRows } from "#cluster/health/alerts/consistency.ts";
 import { checkRegion } from "#cluster/health/region/check-region.ts";
 import type { Alert } from "#cluster/observation/alert.ts";
 import { findWayOut } from "#cluster/observation/ways-out.ts";
@@ -84,7 +84,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
   const rows = [
     ...(region === undefined
       ? []
-      : [createRow({ key: region.key, what: "region", findings: [degraded(region.title)] })]),
+      : [createRow({ key: region.key, what: "region", findings: [problem("region", {}, region.title)] })]),
     ...clusterConsistency(observation),
     ...diskSpaceRows(observation),
     ...leftOutRows(observation),
@@ -113,7 +113,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     ...(cause && { incident: `${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
     // What was just seen of the sites counts, not what monitoring has yet to take back.
     alerts: listOpenProblems(round)
-      .filter(({ key }) => !["site down", "site overloaded"].includes(parseAlertKey(key).kind))
+      .filter(({ key }) => !hasTrait(parseAlertKey(key), "measuredByStatus"))
       .map(({ title }) => title),
     drained: listDrained(cluster).map((node) => node.name),
     backups: backups.known ? backups.value : [],
@@ -150,7 +150,7 @@ function describeSince(
   if (round === undefined || now - round.at > staleMs) return "";
   const worst = findWorstLevel(rows.flatMap(({ findings }) => findings));
   const keys = new Set(
-    rows.flatMap((row) => row.findings.flatMap((one) => (one.level === worst ? findAlertKeys(row, one) : []))),
+    rows.flatMap((row) => row.findings.flatMap((one) => (one.level === worst ? listAlertKeys(row, one) : []))),
   );
   const since = round.open.filter(({ key }) => keys.has(key)).map((one: ActiveAlert) => one.since);
   if (since.length === 0) return "";
@@ -159,8 +159,7 @@ function describeSince(
 }
 
 /** The alert of an unreachable node stands for all that is unknown about it. */
-const findAlertKeys = (row: Pick<ConsistencyRow, "key">, finding: Finding): string[] => {
-  if (row.key === "region") return [row.key];
-  const key = finding.level === "unknown" && row.key.startsWith("node ") ? `${row.key} gone` : alertKeyOf(row, finding);
-  return key === undefined ? [] : [key];
-};
+function listAlertKeys(row: Pick<ConsistencyRow, "key">, { level, subject, nodes = [] }: Finding): string[] {
+  if (level !== "unknown") return subject === undefined ? [] : [subject.key];
+  return nodes.filter((node) => nodeRowKey(node) === row.key).map((node) => identifyAlert("node gone", { node }).key);
+}

@@ -17,7 +17,6 @@ export async function inspectTables(context: PlanContext, cluster: Cluster): Pro
     const reason = `${alert.facts?.map(([table, fact]) => `${table} has ${fact}`).join("; ")}. ${alert.text}`;
     return toFindings({ alerts: [alert], unknown: [], unknownReasons: [] }).map((one) => ({
       ...one,
-      about: alert.key,
       reason,
     }));
   });

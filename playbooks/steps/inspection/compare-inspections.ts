@@ -97,7 +97,7 @@ async function takeSnapshot(
   ]);
   const rules = firewalls.map(({ node, observed }) => [node.name, valueIfKnown(observed)?.running ?? null] as const);
   const { findings: firewall } = checkFirewalls(cluster, firewalls);
-  const findings = excuseFindings(listDrained(cluster), replication.findings, "database", "sync db");
+  const findings = excuseFindings(listDrained(cluster), replication.findings);
   const snapshot = {
     rules: Object.fromEntries(rules),
     firewall,

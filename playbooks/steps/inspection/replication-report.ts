@@ -18,7 +18,7 @@ import {
   toReplicationSnapshot,
   describeUnprotected,
 } from "#cluster/database/checks/replication-report.ts";
-import { findDatabaseProblems } from "#cluster/database/checks/databases.ts";
+import { isAboutLag, findDatabaseProblems } from "#cluster/database/checks/databases.ts";
 import { createFinding } from "#cluster/observation/finding.ts";
 import { queryProvider } from "#cluster/health/observe-cluster.ts";
 import { observeValue, queryRole } from "#cluster/observation/query-node.ts";
@@ -71,7 +71,9 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
   ];
   // A database that is slow to apply replicated writes is short of some resource, so its node is offered for
   // inspection.
-  const slow = observations.filter((reply) => findings.some(({ about }) => about === `lag ${reply.node.name}`));
+  const slow = observations.filter(({ node }) =>
+    findings.some((one) => isAboutLag(one) && one.subject?.node === node.name),
+  );
   const changes = replicationChanges(before, now, services.clock.now() - Date.parse(last?.at ?? ""));
   const table = replicationTable(observations, writer);
   const isAnyAway = observations.some(({ failure }) => failure !== null);

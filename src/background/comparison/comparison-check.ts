@@ -1,9 +1,8 @@
-import { checkObserved, checkResult, type Alert } from "#cluster/observation/alert.ts";
+import { createAlert, checkObserved, checkResult, type Alert } from "#cluster/observation/alert.ts";
 import { periodicCheck } from "#cluster/observation/periodic-check.ts";
 import { diffTables, explainUncompared, nameTables } from "#cluster/database/checks/tables/comparison-report.ts";
 import { listDifferences, loadComparison, type TableComparison } from "#cluster/database/checks/tables/comparison.ts";
 import { findWayOut } from "#cluster/observation/ways-out.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { loadAttempt } from "./job.ts";
 
 /** A day of hourly attempts. A database that is down has an alert of its own long before. */
@@ -16,34 +15,36 @@ const suggestComparison = (cluster: string) => ({
 
 function checkDifferences(cluster: string, last: TableComparison | undefined): Alert | null {
   if (last === undefined || last.different.length === 0) return null;
-  return {
-    ...identifyAlert("comparison differs", {}),
-    severity: "warning",
-    title: `Tables differ between the databases: ${nameTables(last.different)}`,
-    text: `Sites used the rows of ${listDifferences(last)[0]?.found.active}, the active database when that was found. A takeover changes them, and backups may be wrong.`,
-    diff: diffTables(last),
-    next: findWayOut("unequal", cluster, last.standby),
-    more: [{ command: `/inspect replication ${cluster}`, label: "Show the details" }, suggestComparison(cluster)],
-    cause: last.standby,
-  };
+  return createAlert(
+    "comparison differs",
+    {},
+    {
+      title: `Tables differ between the databases: ${nameTables(last.different)}`,
+      text: `Sites used the rows of ${listDifferences(last)[0]?.found.active}, the active database when that was found. A takeover changes them, and backups may be wrong.`,
+      diff: diffTables(last),
+      next: findWayOut("unequal", cluster, last.standby),
+      more: [{ command: `/inspect replication ${cluster}`, label: "Show the details" }, suggestComparison(cluster)],
+      cause: last.standby,
+    },
+  );
 }
 
 function checkCoverage(cluster: string, reasons: readonly string[]): Alert | null {
   if (reasons.length === 0) return null;
-  return {
-    ...identifyAlert("comparison incomplete", {}),
-    severity: "warning",
-    title: "Not all tables of the databases could be compared",
-    text: "A difference in them would go unnoticed. Nonet tries again within a day.",
-    facts: [["why", reasons.slice(0, 3).join("; ")]],
-    next: suggestComparison(cluster),
-  };
+  return createAlert(
+    "comparison incomplete",
+    {},
+    {
+      title: "Not all tables of the databases could be compared",
+      facts: [["why", reasons.slice(0, 3).join("; ")]],
+      next: suggestComparison(cluster),
+    },
+  );
 }
 
 /** Reports what the last comparison has stored; it asks no node. */
 export const comparisonCheck = periodicCheck({
   name: "comparison",
-  keyPrefixes: ["comparison"],
   everyMs: 5 * 60_000,
   readExternal: (services, { blueprint: { name } }) =>
     Promise.all([loadComparison(services, name), loadAttempt(services, name)]),

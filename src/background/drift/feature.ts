@@ -7,7 +7,6 @@ import type { Feature } from "../feature.ts";
 /** Compares every node with all that a build would give it. */
 const check = periodicCheck({
   name: "drift",
-  keyPrefixes: ["drift"],
   everyMs: 5 * 60_000,
   loadFacts: async (services, { blueprint }, node) => [await loadDriftFact(services, blueprint.name, node)] as const,
   evaluate(readings, { cluster, before }) {

@@ -49,7 +49,6 @@ function checkRole(
 /** Compares what no build has written among the nodes of each role, and asks each program whether it would start. */
 export const settingsCheck = periodicCheck({
   name: "settings",
-  keyPrefixes: ["settings"],
   everyMs: 5 * 60_000,
   readExternal: listManaged,
   facts: (_cluster, node) => (isInService(node) ? [usedSettings(node, listValidators(node))] : null),

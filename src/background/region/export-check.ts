@@ -1,8 +1,7 @@
 import { listUnretired } from "#playbooks/region/steps/retire.ts";
-import { checkObserved, checkResult, type Alert } from "#cluster/observation/alert.ts";
+import { createAlert, checkObserved, checkResult, type Alert } from "#cluster/observation/alert.ts";
 import { periodicCheck } from "#cluster/observation/periodic-check.ts";
 import { hasUnexportedWrites } from "#core/cluster/generation.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { Services } from "#core/run/services.ts";
 
 /** The regions whose retired databases and storage are back, with writes that nobody has exported. */
@@ -17,19 +16,20 @@ async function listExportable(services: Services, name: string): Promise<string[
   return regions;
 }
 
-export const offerExport = (cluster: string, region: string): Alert => ({
-  ...identifyAlert("retired writes", {}),
-  severity: "warning",
-  title: `The retired machines in ${region} are back, with the writes after their last backup`,
-  text: "They accept no more writes, and the sites lack those. Export them for a person to go through; Nonet never merges them.",
-  next: { command: `/cluster export-retired ${cluster}`, label: "Export their last writes" },
-  more: [{ command: `/cluster delete-retired ${cluster}`, label: "Delete them" }],
-});
+export const offerExport = (cluster: string, region: string): Alert =>
+  createAlert(
+    "retired writes",
+    {},
+    {
+      title: `The retired machines in ${region} are back, with the writes after their last backup`,
+      next: { command: `/cluster export-retired ${cluster}`, label: "Export their last writes" },
+      more: [{ command: `/cluster delete-retired ${cluster}`, label: "Delete them" }],
+    },
+  );
 
 /** Offers the export of what retired machines wrote after their last backup. It asks no node. */
 export const exportCheck = periodicCheck({
   name: "retired",
-  keyPrefixes: ["retired"],
   everyMs: 5 * 60_000,
   readExternal: (services, { blueprint }) => listExportable(services, blueprint.name),
   evaluate: (_readings, { cluster, external }) => ({

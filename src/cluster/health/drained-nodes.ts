@@ -1,5 +1,5 @@
 import { shortId } from "#core/cards/run-summary.ts";
-import { parseAlertKey, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { causeOfDrain, isConsequence } from "./alerts/consequences.ts";
 import { isDrained, isInService, type Cluster, type Node } from "#core/cluster/cluster.ts";
 import { describeOrder } from "#core/cluster/temporary-rules.ts";
@@ -23,19 +23,12 @@ export const listExcused = (observation: ClusterObservation): Node[] =>
 export const isExcusedBy = (drained: readonly Node[], alert: AlertSubject): boolean =>
   drained.some((node) => isConsequence(alert, causeOfDrain(node), "follows"));
 
-/**
- * Removes the findings about these drained nodes.
- * @param rowKeys the keys of the rows that the findings belong to
- */
-export function excuseFindings(
-  drained: readonly Node[],
-  findings: readonly Finding[],
-  ...rowKeys: string[]
-): Finding[] {
+/** Removes the findings about these drained nodes. */
+export function excuseFindings(drained: readonly Node[], findings: readonly Finding[]): Finding[] {
   const isExcused = (name: string) => drained.some((node) => node.name === name);
-  return findings.filter(({ level, about, nodes }) => {
+  return findings.filter(({ level, subject, nodes }) => {
     if (level === "unknown") return nodes?.every(isExcused) !== true;
-    return about === undefined || !rowKeys.some((row) => isExcusedBy(drained, parseAlertKey(`${row} ${about}`)));
+    return subject === undefined || !isExcusedBy(drained, subject);
   });
 }
 

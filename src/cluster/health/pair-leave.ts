@@ -43,8 +43,8 @@ export function checkPairLeave(cluster: Cluster, node: Node, peer: Node, snapsho
   const findings = findPairProblems(cluster, peer.role, [{ node: peer, failure: null, pair: status, quorum }]);
   const back = `Return it to service first: ${way("unused")}.`;
   const stop = findStop(findings, [
-    ["maintenance", "set_aside", () => back],
-    ["aside", "set_aside", (of) => (of === peer.name ? back : null)],
+    ["fencing maintenance", "set_aside", () => back],
+    ["pair aside", "set_aside", (of) => (of === peer.name ? back : null)],
     pendingFencing,
   ]);
   if (stop !== undefined) return stop;

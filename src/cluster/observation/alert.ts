@@ -1,5 +1,12 @@
 import type { Severity } from "#core/monitoring/notice.ts";
-import { type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import {
+  findDefinition,
+  identifyAlert,
+  type AdvisedKind,
+  type AlertKind,
+  type PartsOf,
+  type AlertSubject,
+} from "#core/monitoring/alert-kinds.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
 import type { Observed } from "#core/cluster/fact.ts";
 import type { Finding } from "./finding.ts";
@@ -26,10 +33,32 @@ export interface Alert extends AlertSubject, OwnWording {
    * no longer help.
    */
   readonly cause?: string;
-  /** Consecutive rounds that must find it before it is reported, and miss it before it is resolved; 1 by default. */
+  /** As in `AlertDefinition`. */
   readonly confirmations?: number;
-  /** Report it also while a run changes the cluster, because no run explains it. */
   readonly always?: true;
+}
+
+/** What a check says about an alert. What it leaves out comes from the definition of the kind. */
+type AlertDetails = Pick<Alert, "title"> & Partial<Omit<Alert, keyof AlertSubject>>;
+
+/** An alert of this kind. Its check must write the `text` if the kind has no `advice`. */
+export const createAlert = <Kind extends AlertKind>(
+  kind: Kind,
+  parts: PartsOf<Kind>,
+  details: AlertDetails & ([Kind] extends [AdvisedKind] ? unknown : Pick<Alert, "text">),
+): Alert => completeAlert(identifyAlert(kind, parts), details);
+
+/** The same, for a subject that is already identified. */
+export function completeAlert(subject: AlertSubject, details: AlertDetails): Alert {
+  const { severity, advice = "", confirmations, always } = findDefinition(subject);
+  return {
+    ...subject,
+    severity,
+    text: advice,
+    ...(confirmations !== undefined && { confirmations }),
+    ...(always && { always }),
+    ...details,
+  };
 }
 
 export interface CheckResult {

@@ -1,4 +1,6 @@
 import { z } from "zod";
+import { identifyAlert, type AlertKind, type AlertSubject, type PartsOf } from "#core/monitoring/alert-kinds.ts";
+
 /** The worst first. */
 const problemLevels = ["split", "degraded", "unknown"] as const;
 /** Severity of a finding. A `note` is no problem. */
@@ -13,22 +15,33 @@ export const Finding = z.preprocess(
   z.object({
     level: z.enum(levels),
     message: z.string(),
-    /** Identifies the finding within its row, however its message changes: the last words of its alert key. */
-    about: z.string().exactOptional(),
-    /** The nodes that it is about, where neither `about` nor the key of its row names them. */
+    /** Identifies the finding, however its message changes. Monitoring raises an alert about it, unless it is a note. */
+    subject: z.custom<AlertSubject>().exactOptional(),
+    /** The nodes that it is about, where `subject` does not name them. */
     nodes: z.array(z.string()).readonly().exactOptional(),
     /** Why, as the node reports it: `Duplicate entry '?' for key 'PRIMARY' (error 1062)`. */
     reason: z.string().exactOptional(),
+    /** A note that says what a problem has cost so far, and so is shown beside that problem. */
+    isImpact: z.boolean().exactOptional(),
   }),
 );
 export type Finding = Readonly<z.infer<typeof Finding>>;
 
-/** @param about see `Finding.about` */
-export const createFinding = (level: Level, message: string, about?: string): Finding =>
-  about === undefined ? { level, message } : { level, message, about };
+export const createFinding = (level: Level, message: string): Finding => ({ level, message });
 
 /** A problem that leaves the cluster running, with less redundancy. */
-export const degraded = (message: string, about?: string): Finding => createFinding("degraded", message, about);
+export const degraded = (message: string): Finding => createFinding("degraded", message);
+
+/** A problem of a kind that monitoring reports. */
+export const problem = <Kind extends AlertKind>(
+  kind: Kind,
+  parts: PartsOf<Kind>,
+  message: string,
+  more: Partial<Pick<Finding, "level" | "nodes" | "reason">> = {},
+): Finding => ({ level: "degraded", message, subject: identifyAlert(kind, parts), ...more });
+
+export const isOfKind = ({ subject }: Finding, ...kinds: readonly AlertKind[]): boolean =>
+  subject !== undefined && kinds.includes(subject.kind);
 
 /** The worst level of a problem or an unknown value among these. */
 export const findWorstLevel = (findings: readonly Finding[]): Level | undefined =>

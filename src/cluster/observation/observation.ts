@@ -1,3 +1,4 @@
+import { type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { z } from "zod";
 import type { Role } from "#core/cluster/blueprint.ts";
 import type { Cluster, Node } from "#core/cluster/cluster.ts";
@@ -75,6 +76,8 @@ export const ConsistencyRow = z.object({
 });
 export type ConsistencyRow = Readonly<z.infer<typeof ConsistencyRow>>;
 
+export const nodeRowKey = (name: string): string => `node ${name}`;
+
 /** Cells for unknown values, and for those that do not apply. */
 export const unknownCell = "unknown";
 export const emptyCell = "–";
@@ -149,12 +152,19 @@ export function kernelCell(
   return unknown.length === observations.length ? unknownCell : [nodeNamesCell(holders), ...unknown].join(", ");
 }
 
-/** Where a resource runs, according to each node of the pair; different answers are a split. */
+interface ResourceLocations {
+  readonly names: readonly string[];
+  readonly text: string;
+  /** A finding about this subject if the nodes give different answers. */
+  readonly findDisagreement: (subject: AlertSubject) => Finding[];
+}
+
+/** Where a resource runs, according to each node of the pair. */
 export function resourceLocations(
   observations: readonly NodeObservation[],
   resource: string,
   role?: string,
-): { readonly names: readonly string[]; readonly text: string; readonly findings: readonly Finding[] } {
+): ResourceLocations {
   const views = observations.flatMap((observation) => {
     const pair = valueIfKnown(observation.pair);
     if (pair === undefined) return [];
@@ -162,9 +172,9 @@ export function resourceLocations(
     return [{ by: observation.node.name, names: locations.map(({ node }) => node).toSorted() }];
   });
   const [first, ...others] = views;
-  if (first === undefined) return { names: [], text: unknownCell, findings: [] };
+  if (first === undefined) return { names: [], text: unknownCell, findDisagreement: () => [] };
   if (others.every(({ names }) => names.join() === first.names.join())) {
-    return { names: first.names, text: nodeNamesCell(first.names), findings: [] };
+    return { names: first.names, text: nodeNamesCell(first.names), findDisagreement: () => [] };
   }
   const text = views.map(({ by, names }) => `${by} reports ${nodeNamesCell(names)}`).join("; ");
   const message = `${nodeNamesCell(views.map(({ by }) => by))} disagree where ${resource} runs (${text})`;
@@ -172,6 +182,6 @@ export function resourceLocations(
   return {
     names,
     text,
-    findings: [{ level: "split", message, about: `views ${resource}`, nodes: views.map(({ by }) => by) }],
+    findDisagreement: (subject) => [{ level: "split", message, subject, nodes: views.map(({ by }) => by) }],
   };
 }

@@ -1,3 +1,4 @@
+import { alertKinds, findDefinition } from "#core/monitoring/alert-kinds.ts";
 import type { Cluster, Node } from "#core/cluster/cluster.ts";
 import type { Fact, Observed } from "#core/cluster/fact.ts";
 import type { StepContext } from "#core/run/step-context.ts";
@@ -69,9 +70,14 @@ type TypedReading<F extends readonly Fact<unknown>[]> = Omit<CheckReading<Observ
   readonly facts: F;
 };
 
-/** Declares a periodic check with typed readings. */
+function listKeyPrefixes(check: string): string[] {
+  const own = alertKinds.map((kind) => findDefinition({ kind })).filter(({ foundBy }) => foundBy === check);
+  return [...new Set(own.flatMap(({ key }) => key.split(" ", 1)))];
+}
+
+/** Declares a periodic check with typed readings. Its alerts are those whose definition has its name as `foundBy`. */
 export function periodicCheck<const F extends readonly Fact<unknown>[], B = null>(
-  parts: Omit<PeriodicCheck, "facts" | "loadFacts" | "evaluate" | "readExternal"> & {
+  parts: Omit<PeriodicCheck, "keyPrefixes" | "facts" | "loadFacts" | "evaluate" | "readExternal"> & {
     readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<B>;
     readonly facts?: (cluster: Cluster, node: Node, now: number) => F | null;
     readonly loadFacts?: (services: Services, cluster: Cluster, node: Node) => Promise<F>;
@@ -84,6 +90,7 @@ export function periodicCheck<const F extends readonly Fact<unknown>[], B = null
   const { facts, evaluate } = parts;
   return {
     ...parts,
+    keyPrefixes: listKeyPrefixes(parts.name),
     facts: (...of) => facts?.(...of) ?? [],
     // Readings have the types of the facts.
     evaluate: (readings, input) => evaluate(readings as unknown as readonly TypedReading<F>[], input as never),

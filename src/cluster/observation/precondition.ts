@@ -1,6 +1,6 @@
 import { SuggestedCommand } from "#core/command/action.ts";
 import { z } from "zod";
-import { matchesKeyPrefix } from "#core/monitoring/monitoring.ts";
+import type { AlertKind } from "#core/monitoring/alert-kinds.ts";
 import type { Finding } from "./finding.ts";
 
 /** The error code of a check that failed, and what to do. */
@@ -26,24 +26,24 @@ export type CheckOutcome = Pick<Precondition, "finding" | "refusal">;
 export const blockingFinding = (code: string, finding: string, hint: string) => ({ finding, refusal: { code, hint } });
 
 /**
- * The findings that block an action. Each entry has a prefix of `Finding.about`, the error code, and a function that
- * returns the hint for the node at the end of `about`, or `null` if that node does not block the action.
+ * The findings that block an action. Each entry has a kind of finding, the error code, and a function that
+ * returns the hint for the finding's node, or `null` if that node does not block the action.
  */
-export type Stops = readonly (readonly [prefix: string, code: string, hint: (node: string) => string | null])[];
+export type Stops = readonly (readonly [kind: AlertKind, code: string, hint: (node: string) => string | null])[];
 
 /** No failover may start, and no node may leave its pair, while Pacemaker is fencing a node. */
 export const pendingFencing: Stops[number] = [
-  "pending",
+  "fencing pending",
   "under_way",
   () => "Wait until it has finished, then run the command again.",
 ];
 
 /** Returns a failed check for the first entry of `stops` that matches a finding. */
 export function findStop(findings: readonly Finding[], stops: Stops): ReturnType<typeof blockingFinding> | undefined {
-  for (const [prefix, code, describeHint] of stops) {
-    for (const { about = "", message, reason } of findings) {
-      if (prefix !== "" && !matchesKeyPrefix(prefix, about)) continue;
-      const hint = describeHint(about.split(" ").at(-1) ?? "");
+  for (const [kind, code, describeHint] of stops) {
+    for (const { subject, message, reason } of findings) {
+      if (subject?.kind !== kind) continue;
+      const hint = describeHint(subject.node ?? "");
       if (hint === null) continue;
       return blockingFinding(code, `${toSentenceStart(message)}${reason === undefined ? "" : `: ${reason}`}.`, hint);
     }

@@ -1,7 +1,7 @@
 import { type StartTime } from "#core/run/run-events.ts";
 import { describeLock } from "#core/cards/run-queue-position.ts";
 import { formatStartTime } from "#core/command/start-time.ts";
-import { parseAlertKey } from "#core/monitoring/alert-kinds.ts";
+import { hasTrait, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
 import { listOpenProblems, type ActiveAlert } from "#core/monitoring/monitoring.ts";
 import type { Plan } from "#core/run/plan.ts";
 import type { PlanContext, Run } from "#core/run/playbook.ts";
@@ -48,15 +48,18 @@ export function checkScheduledStart(
 
 /** A run is not stopped by the alert that asks for it; its plan has shown what it repairs. */
 function isRemedy({ playbook, creates, deletes }: Plan, alertKey: string): boolean {
-  const { kind } = parseAlertKey(alertKey);
-  if (kind === "load" || kind === "site overloaded")
+  const alert = parseAlertKey(alertKey);
+  if (hasTrait(alert, "endedByScaling"))
     return ["scale", "grow"].includes(playbook) && creates.length > 0 && deletes.length === 0;
-  return (playbook === "cluster upgrade" && kind === "updates") || (playbook === "build" && kind === "drift");
+  return (
+    (playbook === "cluster upgrade" && hasTrait(alert, "endedByUpgrade")) ||
+    (playbook === "build" && hasTrait(alert, "endedByBuild"))
+  );
 }
 
 /** A new release wants other files and rules than the nodes have. One that keeps a service from starting has an alert of its own. */
 const mayFollowUpdate = ({ key, severity }: ActiveAlert): boolean =>
-  severity === "warning" && ["drift", "firewall"].includes(parseAlertKey(key).kind);
+  severity === "warning" && hasTrait(parseAlertKey(key), "followsUpdate");
 
 /** What monitoring has found; a cluster that is yet to be built has nothing to find. */
 async function findProblem(

@@ -242,7 +242,7 @@ export const periodicFaults = {
     region: null,
     at: null,
   }),
-  backup: report(checkUnprotected(name, ["shop"])),
+  "backup none": report(checkUnprotected(name, ["shop"])),
 
   "shared certificate": refuseCertificate(
     sharedName,

@@ -4,8 +4,11 @@ import { periodicFaults } from "./periodic-faults.ts";
 import { roleFaults } from "./role-faults.ts";
 import { createAlertStage, type Fault } from "./stage.ts";
 
+/** They need a history of backups; `test/unit/features/backups/checks/alerts.test.ts` has their cases. */
+type BackupProblem = Exclude<Extract<AlertKind, `backup ${string}`>, "backup none">;
+
 /** `node machine` only ever repeats `node gone`, and no check raises `other`. */
-export const faults: Readonly<Record<Exclude<AlertKind, "node machine" | "other">, Fault>> = {
+export const faults: Readonly<Record<Exclude<AlertKind, "node machine" | "other" | BackupProblem>, Fault>> = {
   ...roleFaults,
   ...periodicFaults,
 };

@@ -98,7 +98,7 @@ class AlertStage {
       services,
       provider: createProviderCache(services),
       features: [{ createSiteSurvey: async () => survey }],
-      schedules: [periodicCheck({ name: "scene", keyPrefixes: [], everyMs: roundMs, evaluate })],
+      schedules: [periodicCheck({ name: "scene", everyMs: roundMs, evaluate })],
       slots: { sound: new PQueue({ concurrency: 9 }), silent: new PQueue({ concurrency: 9 }) },
       changes: async () => this.runs,
       mutes: async () => [],

@@ -93,6 +93,7 @@ export async function openWatched(
     features,
     settings: () => ({ interval: 5, off }),
     record: (...samples: Parameters<typeof state.metricHistory.add>) => state.metricHistory.add(...samples),
+    onDecision: () => undefined,
     onRound: (round: CheckRound) => void rounds.push(round),
     onError: (error: unknown) => {
       throw error;

@@ -84,6 +84,7 @@ export async function openNightBot({ stateDir, world, chat, access, onNotice, on
       onError,
       settings: () => ({ interval: 10, off: [] }),
       record: async () => undefined,
+      onDecision: () => undefined,
       onRound: () => undefined,
     },
     signal,

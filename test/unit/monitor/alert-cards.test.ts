@@ -6,7 +6,7 @@ import { cluster, createAlertStage, type Fault } from "#test/harness/alerts/stag
 import { findWording } from "#cluster/observation/alert-wording.ts";
 import { noticeCard } from "#core/cards/notice-card.ts";
 import { fitsPhone } from "#core/cards/title-width.ts";
-import { listKinds } from "#core/monitoring/alert-kinds.ts";
+import { alertKinds } from "#core/monitoring/alert-kinds.ts";
 import { cardHeadline } from "#render/message/checklist.ts";
 import { openSqlite } from "#store/sql/sqlite.ts";
 import { mkdtempDisposableSync } from "node:fs";
@@ -27,8 +27,7 @@ async function showAlert(fault: Fault) {
 
 test("both titles of every kind fit two lines of a phone", () => {
   const subject = { key: "", node: "web1", role: "db", site: "shop", detail: "nginx" } as const;
-  const titles = (["role", "symptom", "visitors", "finding"] as const)
-    .flatMap(listKinds)
+  const titles = alertKinds
     .map((kind) => findWording({ ...subject, kind }))
     .flatMap(({ headline, allClear }) => [`prod: ${headline}`, `prod: ${allClear}`]);
   expect(titles.filter((title) => !fitsPhone(title))).toEqual([]);
@@ -122,7 +121,7 @@ test("the all-clear of a failover says which node is active", async () => {
 });
 
 test("missing backups get no tick, and offer their remedy", async () => {
-  expect(await showAlert(faults.backup)).toMatchObject({
+  expect(await showAlert(faults["backup none"])).toMatchObject({
     headline: "ℹ️ prod: its sites have no backups",
     nextStep: "When you have time: “Enable backups” (/backup enable prod)",
     buttons: ["Enable backups", "Mute 1 h"],

@@ -78,6 +78,7 @@ function world(names: readonly string[], hangs: string) {
     mutes: { list: async () => [] } as unknown as MonitorOptions["mutes"],
     settings: () => ({ interval: 5, off: ["quiet"] }),
     record: async () => undefined,
+    onDecision: () => undefined,
     onRound: ({ cluster, ...round }) => {
       silent.push(round.silent);
       rounds.set(cluster, (rounds.get(cluster) ?? 0) + 1);

@@ -1,7 +1,7 @@
 import { pairRoles, type Cluster, type Node, type PairRole } from "#core/cluster/cluster.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";
 import { joinWithAnd } from "#core/util/format.ts";
-import { isFine } from "#cluster/observation/finding.ts";
+import { isOfKind, isFine } from "#cluster/observation/finding.ts";
 import { type PairObservation, findMemberProblems } from "#cluster/pair/checks/pairs.ts";
 import { blockingFinding } from "#cluster/observation/precondition.ts";
 import type { LeaveAssessment } from "#cluster/observation/leave-assessment.ts";
@@ -22,7 +22,7 @@ export function checkAdminLeave(
     // Ignores a missing vote, which is admin1's own if both nodes are members, and a node in Pacemaker's standby mode,
     // which still votes.
     const problems = findMemberProblems(cluster, role, own).filter(
-      ({ about = "" }) => !/^(?:votes|aside|banned|unscored) /.test(about),
+      (finding) => !isOfKind(finding, "pair votes", "pair aside", "pair banned", "pair unscored"),
     );
     return !isFine(problems);
   });

@@ -4,6 +4,8 @@ import type { Observed } from "#core/cluster/fact.ts";
 import { formatAgo } from "#core/util/format.ts";
 import { checkName, type NagiosCheck, type NagiosState } from "../ops/facts/nagios.ts";
 import {
+  completeAlert,
+  createAlert,
   mergeDetailedResults,
   notChecked,
   checkObserved,
@@ -45,24 +47,25 @@ const nagiosDown = ({ name }: Node, why: string): DetailedCheckResult => ({
   unknown: ["nagios"],
   unknownReasons: [],
   alerts: [
-    {
-      ...identifyAlert("nagios down", {}),
-      severity: "warning",
-      title: `Nagios on ${name} ${why}`,
-      text: "Problems that only Nagios checks are not reported. Check “systemctl status nagios4” on admin1.",
-      confirmations: 2,
-    },
+    createAlert(
+      "nagios down",
+      {},
+      {
+        title: `Nagios on ${name} ${why}`,
+      },
+    ),
   ],
 });
 
 function checkMonitored({ name }: Node, { checks }: NagiosState): Alert | null {
   if (checks.some(({ host, service }) => host === name && service === null)) return null;
-  return {
-    ...identifyAlert("nagios unmonitored", { node: name }),
-    severity: "warning",
-    title: `Nagios does not monitor ${name}`,
-    text: "/cluster build restores its configuration.",
-  };
+  return createAlert(
+    "nagios unmonitored",
+    { node: name },
+    {
+      title: `Nagios does not monitor ${name}`,
+    },
+  );
 }
 
 const isProblem = ({ checked, hard, state, flapping }: NagiosCheck): boolean =>
@@ -84,13 +87,13 @@ function checkService(check: NagiosCheck, now: number, down: ReadonlySet<string>
   if (check.service !== null && down.has(check.host)) return { alerts: [], unknown: [key], unknownReasons: [] };
   if (check.silenced || !isProblem(check)) return checkResult();
   const since = check.since === 0 ? [] : ([["found by Nagios", formatAgo((now - check.since) * 1000)]] as const);
-  return checkResult({
-    ...subject,
-    severity: check.state === "critical" && !check.flapping ? "critical" : "warning",
-    title: check.flapping
-      ? `${name} is flapping in Nagios`
-      : `${name}: ${check.message || "problem without a message"}`,
-    text: "Found by Nagios. An acknowledgement or a downtime there silences it here, too.",
-    facts: [["message", check.message || "none"], ...since],
-  });
+  return checkResult(
+    completeAlert(subject, {
+      severity: check.state === "critical" && !check.flapping ? "critical" : "warning",
+      title: check.flapping
+        ? `${name} is flapping in Nagios`
+        : `${name}: ${check.message || "problem without a message"}`,
+      facts: [["message", check.message || "none"], ...since],
+    }),
+  );
 }

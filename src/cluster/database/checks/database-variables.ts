@@ -1,11 +1,10 @@
 import { formatHeading, formatLegend, formatMismatch, judgeNode, markLine } from "#core/cards/diff-hunks.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { Node } from "#core/cluster/cluster.ts";
 import type { Observed } from "#core/cluster/fact.ts";
 import { nameSome } from "#core/util/format.ts";
 import type { DatabaseVariables } from "../ops/facts/database-variables.ts";
 import { findWayOut } from "#cluster/observation/ways-out.ts";
-import { checkResult, type Alert, type DetailedCheckResult } from "#cluster/observation/alert.ts";
+import { createAlert, checkResult, type Alert, type DetailedCheckResult } from "#cluster/observation/alert.ts";
 
 /**
  * The MariaDB variables, with their required values, on which the guarantee that no acknowledged write is lost depends.
@@ -72,16 +71,18 @@ export function checkDatabaseVariables(cluster: string, readings: readonly Varia
 function checkDurability(cluster: string, server: Server): Alert | null {
   const names = Object.keys(durableSettings).filter((name) => server.variables[name]?.value !== durableSettings[name]);
   if (names.length === 0) return null;
-  return {
-    ...identifyAlert("variables unsafe", { node: server.name }),
-    severity: "critical",
-    title: `${server.name} may lose acknowledged writes, because of ${nameSome(names)}`,
-    ...suggestRepair(cluster, [server], names),
-    diff: [
-      formatHeading(`${server.name}: ${formatLegend()}`),
-      ...names.flatMap((name) => formatMismatch(formatSetting(server, name), `${name} = ${durableSettings[name]}`)),
-    ],
-  };
+  return createAlert(
+    "variables unsafe",
+    { node: server.name },
+    {
+      title: `${server.name} may lose acknowledged writes, because of ${nameSome(names)}`,
+      ...suggestRepair(cluster, [server], names),
+      diff: [
+        formatHeading(`${server.name}: ${formatLegend()}`),
+        ...names.flatMap((name) => formatMismatch(formatSetting(server, name), `${name} = ${durableSettings[name]}`)),
+      ],
+    },
+  );
 }
 
 function compareServers(cluster: string, one: Server, other: Server): Alert | null {
@@ -96,13 +97,15 @@ function compareServers(cluster: string, one: Server, other: Server): Alert | nu
     return both[0]?.value !== both[1]?.value && !isExempt;
   });
   if (names.length === 0) return null;
-  return {
-    ...identifyAlert("variables differ", {}),
-    severity: "warning",
-    title: `a failover would change ${nameSome(names.toSorted())}`,
-    ...suggestRepair(cluster, [one, other], names),
-    diff: [formatHeading("MariaDB"), ...names.toSorted().flatMap((name) => formatDifference([one, other], name))],
-  };
+  return createAlert(
+    "variables differ",
+    {},
+    {
+      title: `a failover would change ${nameSome(names.toSorted())}`,
+      ...suggestRepair(cluster, [one, other], names),
+      diff: [formatHeading("MariaDB"), ...names.toSorted().flatMap((name) => formatDifference([one, other], name))],
+    },
+  );
 }
 
 /**

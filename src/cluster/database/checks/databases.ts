@@ -9,8 +9,7 @@ import {
   writableDatabases,
   type NodeObservation,
 } from "#cluster/observation/observation.ts";
-import { createFinding, degraded, type Finding } from "#cluster/observation/finding.ts";
-import { matchesKeyPrefix } from "#core/monitoring/monitoring.ts";
+import { isOfKind, problem, createFinding, type Finding } from "#cluster/observation/finding.ts";
 
 /** The observed MariaDB state of one database node; the state is `null` when MariaDB does not answer. */
 export type DatabaseObservation = Pick<NodeObservation, "node" | "failure" | "database">;
@@ -35,7 +34,9 @@ export function findDatabaseProblems(
   return [
     ...checkWriters(observations, active),
     ...observations.flatMap(({ node: { name }, database }) =>
-      valueIfKnown(database) === null ? [degraded(`MariaDB does not answer on ${name}`, `server ${name}`)] : [],
+      valueIfKnown(database) === null
+        ? [problem("database server", { node: name }, `MariaDB does not answer on ${name}`)]
+        : [],
     ),
     ...states.flatMap(({ node, state }) => [
       ...findReplicaProblems(cluster, node, state),
@@ -56,21 +57,23 @@ function checkWriters(observations: readonly DatabaseObservation[], active: stri
   const writable = writableDatabases(observations);
   const [only] = writable;
   if (writable.length > 1)
-    return [{ ...createFinding("split", `${joinWithAnd(writable)} both accept writes`, "two"), nodes: writable }];
+    return [
+      problem("database two", {}, `${joinWithAnd(writable)} both accept writes`, { level: "split", nodes: writable }),
+    ];
   if (only !== undefined && active !== undefined && only !== active) {
     const message = `${only} accepts writes, but ${active} is the active database in Pacemaker`;
-    return [{ ...createFinding("split", message, "stray"), nodes: [only, active] }];
+    return [problem("database stray", {}, message, { level: "split", nodes: [only, active] })];
   }
   if (only !== undefined) return [];
   const isComplete = observations.every(({ failure, database }) => failure === null && database?.known === true);
   // A database that could not be queried may well accept writes, as long as its standby still receives its binary log.
   const waiting = databaseStates(observations).filter(({ state }) => isComplete || state.source?.receives !== "Yes");
   const backlogs = waiting.flatMap(describeBacklog);
-  if (backlogs.length > 0) return [degraded(`no database accepts writes: ${backlogs.join("; ")}`, "none")];
+  if (backlogs.length > 0) return [problem("database none", {}, `no database accepts writes: ${backlogs.join("; ")}`)];
   if (!isComplete) return [];
   const answers = observations.some(({ node, database }) => node.name === active && valueIfKnown(database) !== null);
-  if (!answers || active === undefined) return [degraded("no database accepts writes", "none")];
-  return [{ ...degraded(`${active} is the active database, but read-only`, "none"), nodes: [active] }];
+  if (!answers || active === undefined) return [problem("database none", {}, "no database accepts writes")];
+  return [problem("database none", {}, `${active} is the active database, but read-only`, { nodes: [active] })];
 }
 
 /** Says how many received transactions a database must still apply before it can take over; empty if there are none. */
@@ -87,7 +90,7 @@ export const isLagging = ({ readOnly, source }: DatabaseState): boolean =>
   readOnly && (source?.lag ?? 0) > usualLagSeconds;
 
 /** Whether a finding reports replication lag, which delays a failover but does not make it unsafe. */
-export const isAboutLag = ({ about = "" }: Finding): boolean => matchesKeyPrefix("lag", about);
+export const isAboutLag = (finding: Finding): boolean => isOfKind(finding, "database lag");
 
 const slowWorkTexts: Readonly<Record<SlowWork, string>> = {
   lock: "it waits for a lock that one of its sessions holds",
@@ -109,11 +112,13 @@ export function describeLag({ name }: Node, state: DatabaseState, knownCause?: s
 
 function checkLag(node: Node, state: DatabaseState): Finding[] {
   const lag = state.source?.lag ?? 0;
-  const about = `lag ${node.name}`;
+  const parts = { node: node.name };
   const wait = isLagging(state) && `a takeover would wait, because ${describeLag(node, state)}`;
   if (lag > maxLagSeconds)
-    return [{ ...degraded(`${node.name} has ${lag} s of replication lag`, about), ...(wait && { reason: wait }) }];
-  return wait ? [createFinding("note", wait, about)] : [];
+    return [
+      problem("database lag", parts, `${node.name} has ${lag} s of replication lag`, wait ? { reason: wait } : {}),
+    ];
+  return wait ? [problem("database lag", parts, wait, { level: "note" })] : [];
 }
 
 const describeError = (error: SqlError | null): string => (error === null ? "" : `: ${describeSqlError(error)}`);
@@ -124,9 +129,10 @@ const describeError = (error: SqlError | null): string => (error === null ? "" :
  */
 function checkFilters({ name }: Node, { readOnly, source, wasFiltered }: DatabaseState): Finding[] {
   const reason = source?.filters?.join(", ");
-  if (!readOnly) return reason ? [{ ...degraded(`${name} has a replication filter`, `filter ${name}`), reason }] : [];
+  if (!readOnly)
+    return reason ? [problem("database filter", { node: name }, `${name} has a replication filter`, { reason })] : [];
   if (reason === undefined && wasFiltered === undefined) return [];
-  const finding = degraded(`${name} cannot take over, because it may lack rows`, `filtered ${name}`);
+  const finding = problem("database filtered", { node: name }, `${name} cannot take over, because it may lack rows`);
   return [
     {
       ...finding,
@@ -142,7 +148,7 @@ function checkReplication(cluster: Cluster, node: Node, state: DatabaseState): F
   const { source } = state;
   const { name } = node;
   const peer = peerOf(cluster, node);
-  const wrong = (message: string): Finding => degraded(message, `replication ${name}`);
+  const wrong = (message: string): Finding => problem("database replication", { node: name }, message);
   const stopped = (reason: string): Finding[] => [{ ...wrong(`${name} does not replicate`), reason }];
   if (source === null) return stopped("it has no source");
   const reasons: string[] = [];
@@ -156,7 +162,11 @@ function checkReplication(cluster: Cluster, node: Node, state: DatabaseState): F
   if (!source.byGtid) return [wrong(`${name} does not replicate by GTID`)];
   if (source.delaySeconds !== undefined)
     return [
-      degraded(`${name} applies writes ${source.delaySeconds} s late, because of MASTER_DELAY`, `delayed ${name}`),
+      problem(
+        "database delayed",
+        { node: name },
+        `${name} applies writes ${source.delaySeconds} s late, because of MASTER_DELAY`,
+      ),
     ];
   return checkLag(node, state);
 }
@@ -182,7 +192,7 @@ function findOwnWrites(
   const where =
     missing.length > 0 ? `${active} lacks ${countTransactions(missing)} of them` : `${active} has replicated them`;
   const message = `errant transactions: ${name} wrote ${formatGtidRange(worst)}, although ${active} is the active database; ${where}`;
-  return [degraded(message, `errant ${name}`)];
+  return [problem("database errant", { node: name }, message)];
 }
 
 function checkSettings({ name, index }: Node, { autoIncrement, serverId, domain, semiSync }: DatabaseState): Finding[] {
@@ -195,10 +205,10 @@ function checkSettings({ name, index }: Node, { autoIncrement, serverId, domain,
       : [`auto-increment in steps of ${step} from ${offset} instead of 2 from ${index}`]),
   ];
   return [
-    ...(wrong.length === 0 ? [] : [degraded(`${name} has ${joinWithAnd(wrong)}`, `settings ${name}`)]),
+    ...(wrong.length === 0 ? [] : [problem("database settings", { node: name }, `${name} has ${joinWithAnd(wrong)}`)]),
     // After an outage of the standby, semi-sync stays in this state until the next write, which may be hours away.
     ...(semiSync.source.includes("no replica")
-      ? [createFinding("note", `no other database acknowledges the writes of ${name} yet`, `acknowledged ${name}`)]
+      ? [createFinding("note", `no other database acknowledges the writes of ${name} yet`)]
       : []),
   ];
 }

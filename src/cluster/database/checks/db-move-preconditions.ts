@@ -72,9 +72,9 @@ function checkWriter({ cluster, from, to, findings }: Pair) {
   const compare = `Have Pacemaker compare both: ${findWayOut("unused", cluster, from.node.name).command}.`;
   const open = `It was made read-only by hand. To accept writes again, run “mariadb -e 'SET GLOBAL read_only=0'” on ${from.node.name}.`;
   const stop = findStop(findings, [
-    ["two", "two_writers", () => restart],
-    ["stray", "no_writer", () => compare],
-    ["none", "no_writer", () => open],
+    ["database two", "two_writers", () => restart],
+    ["database stray", "no_writer", () => compare],
+    ["database none", "no_writer", () => open],
   ]);
   return stop ?? { finding: `${from.node.name} accepts writes, ${to.node.name} is read-only.` };
 }
@@ -84,9 +84,9 @@ function checkReplication({ cluster, to, findings }: Pair) {
   const way = `Synchronize both databases: ${repair}. /inspect replication ${cluster} shows the cause.`;
   const copy = `Remove the filter from its configuration files, if it is there, and give it a new copy: ${repair}.`;
   const stop = findStop(findings, [
-    ["filtered", "filtered", () => copy],
-    ["replication", "not_replicating", () => way],
-    ["delayed", "lags", () => `Remove the delay: ${repair}.`],
+    ["database filtered", "filtered", () => copy],
+    ["database replication", "not_replicating", () => way],
+    ["database delayed", "lags", () => `Remove the delay: ${repair}.`],
   ]);
   return stop ?? { finding: "All four replication threads run." };
 }
@@ -122,7 +122,7 @@ function checkSemiSync({ cluster, from, to }: Pair) {
 
 function checkErrant({ cluster, from, to, findings }: Pair) {
   const way = `To save them and copy the data of ${from.node.name}: ${findWayOut("unequal", cluster, to.node.name).command}.`;
-  const stop = findStop(findings, [["errant", "errant", () => way]]);
+  const stop = findStop(findings, [["database errant", "errant", () => way]]);
   return stop ?? { finding: `None: ${from.node.name} has all transactions of ${to.node.name}.` };
 }
 

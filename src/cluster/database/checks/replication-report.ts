@@ -58,7 +58,7 @@ export function explainReplication(findings: readonly Finding[], absence?: strin
   const cause = problems.find(({ reason }) => reason !== undefined) ?? problems[0];
   if (cause === undefined) return undefined;
   const describe = ({ message, reason }: Finding) => (reason === undefined ? message : `${message}: ${reason}`);
-  const missing = findings.filter(({ about }) => about?.startsWith("missing "));
+  const missing = findings.filter(({ isImpact = false }) => isImpact);
   const first = absence === undefined ? [cause, ...missing].map(describe) : [absence];
   const rest = [...new Set(findings.map(describe))].filter((line) => !first.includes(line));
   return { verdict: first.map(endSentence).join(" "), lines: rest };
@@ -75,7 +75,7 @@ export function describeMissing(observations: readonly DatabaseObservation[]): F
     const missing = difference(positions(other?.state.written ?? ""), positions(state.written));
     if (other === undefined || missing.length === 0) return [];
     const message = `${node.name} lacks ${countTransactions(missing)} transactions of ${other.node.name}: ${formatGtidRange(missing)}`;
-    return [{ level: "note", message, about: `missing ${node.name}` }];
+    return [{ level: "note", message, isImpact: true }];
   });
 }
 

@@ -1,9 +1,14 @@
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { valueIfKnown, type Observed } from "#core/cluster/fact.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { nameSome, pluralize } from "#core/util/format.ts";
 import { formatTableName, type TableRisk } from "../ops/facts/table-risks.ts";
-import { checkResult, notChecked, type Alert, type DetailedCheckResult } from "#cluster/observation/alert.ts";
+import {
+  createAlert,
+  checkResult,
+  notChecked,
+  type Alert,
+  type DetailedCheckResult,
+} from "#cluster/observation/alert.ts";
 
 /**
  * Up to this many rows, a table without a key cannot delay replication much. The time to apply a change grows with the
@@ -31,19 +36,21 @@ function checkKeys(cluster: string, tables: readonly TableRisk[]): Alert | null 
   const keyless = tables.filter(({ hasKey }) => !hasKey).toSorted((a, b) => b.rows - a.rows);
   if (keyless.length === 0) return null;
   const repair: SuggestedCommand = { command: `/repair tables ${cluster}`, label: "Add invisible keys" };
-  return {
-    ...identifyAlert("tables keyless", {}),
-    severity: keyless.some(({ rows }) => rows > harmlessRows) ? "warning" : "info",
-    title: `${nameSome(keyless.map(formatTableName))} ${keyless.length === 1 ? "has" : "have"} no primary key`,
-    text: "The standby may search the whole table for each row that changes, so one large UPDATE or DELETE can delay a takeover or a restore by minutes.",
-    facts: keyless
-      .slice(0, maxListed)
-      .map((one) => [
-        formatTableName(one),
-        `about ${pluralize(one.rows, "row")}${one.obstacle === null ? "" : `; ${one.obstacle}, so add a key yourself`}`,
-      ]),
-    next: keyless.some(({ obstacle }) => obstacle === null) ? repair : null,
-  };
+  return createAlert(
+    "tables keyless",
+    {},
+    {
+      severity: keyless.some(({ rows }) => rows > harmlessRows) ? "warning" : "info",
+      title: `${nameSome(keyless.map(formatTableName))} ${keyless.length === 1 ? "has" : "have"} no primary key`,
+      facts: keyless
+        .slice(0, maxListed)
+        .map((one) => [
+          formatTableName(one),
+          `about ${pluralize(one.rows, "row")}${one.obstacle === null ? "" : `; ${one.obstacle}, so add a key yourself`}`,
+        ]),
+      next: keyless.some(({ obstacle }) => obstacle === null) ? repair : null,
+    },
+  );
 }
 
 function checkIds(tables: readonly TableRisk[]): Alert | null {
@@ -52,12 +59,13 @@ function checkIds(tables: readonly TableRisk[]): Alert | null {
     .toSorted((a, b) => a.left - b.left);
   if (scarce.length === 0) return null;
   const names = scarce.map(({ name }) => name);
-  return {
-    ...identifyAlert("tables ids", {}),
-    severity: "warning",
-    title: `the ids of ${nameSome(names)} are running out`,
-    text: "Ids rise in steps of 2, and inserts fail after the last one. Change the AUTO_INCREMENT column, and the columns that refer to it, to a larger type such as BIGINT UNSIGNED.",
-    facts: scarce.slice(0, maxListed).map(({ name, left }) => [name, `ids for ${pluralize(left, "more row")}`]),
-    cause: names.toSorted().join(),
-  };
+  return createAlert(
+    "tables ids",
+    {},
+    {
+      title: `the ids of ${nameSome(names)} are running out`,
+      facts: scarce.slice(0, maxListed).map(({ name, left }) => [name, `ids for ${pluralize(left, "more row")}`]),
+      cause: names.toSorted().join(),
+    },
+  );
 }

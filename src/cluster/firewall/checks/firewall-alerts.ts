@@ -6,7 +6,7 @@ import { formatHunks } from "#core/cards/diff-hunks.ts";
 import { diffFirewall } from "./firewall-diff.ts";
 import { listExposedPorts } from "./firewall-effects.ts";
 import { firewallReport, suggestFirewallRepair } from "./firewall-report.ts";
-import type { Alert, CheckResult } from "#cluster/observation/alert.ts";
+import { completeAlert, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
 
 const maxFindings = 5;
 
@@ -19,18 +19,16 @@ export function checkFirewall(cluster: Cluster, node: Node, observed: Observed<F
   const [worst, ...others] = problems;
   if (worst === undefined) return { alerts: [], unknown: [] };
   const isExposed = worst.rank === 0;
-  const alert: Alert = {
-    ...subject,
+  const alert = completeAlert(subject, {
     severity: isExposed ? "critical" : "warning",
     title: isExposed ? worst.message : `the firewall of ${node.name} differs from the declared rules`,
     ...(isExposed && describeExposure(cluster, node, observed.value)),
-    text: "The firewall was changed outside of Nonet.",
     facts: (isExposed ? others : problems)
       .slice(0, maxFindings)
       .map(({ message }, at) => [at === 0 ? "difference" : "and", message] as const),
     diff: formatHunks(diffFirewall(cluster, node, observed.value)),
     next: suggestFirewallRepair(cluster, [observed.value]),
-  };
+  });
   return { alerts: [alert], unknown: [] };
 }
 

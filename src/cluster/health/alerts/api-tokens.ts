@@ -1,11 +1,16 @@
 import type { Cloud, CloudContext, CloudToken } from "#core/cluster/cloud.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { Observed } from "#core/cluster/fact.ts";
 import { pluralize } from "#core/util/format.ts";
 import { dayMs } from "#core/util/time-units.ts";
 import type { Severity } from "#core/monitoring/notice.ts";
 import type { FencingAccess } from "#core/cluster/secrets.ts";
-import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "#cluster/observation/alert.ts";
+import {
+  createAlert,
+  checkObserved,
+  checkResult,
+  type Alert,
+  type DetailedCheckResult,
+} from "#cluster/observation/alert.ts";
 import { dayOf } from "./certificates.ts";
 
 /** The Linode API tokens in use; `null` for a token that is not configured, or for which Linode returns no details. */
@@ -61,12 +66,15 @@ function checkToken(use: keyof ApiTokens, token: CloudToken | null, cluster: str
   const limit = limits.find(({ days }) => left <= days);
   if (limit === undefined) return null;
   const { title, impact, replace } = descriptions[use];
-  return {
-    ...identifyAlert("token", { detail: use }),
-    severity: limit.severity,
-    title: `${title} ${left < 0 ? "has expired" : `expires in ${pluralize(Math.floor(left), "day")}`}`,
-    ...(left < 0 && { headline: "a Linode token has expired" }),
-    text: `${impact} ${replace(cluster)}`,
-    facts: [["expires", dayOf(endsAt)]],
-  };
+  return createAlert(
+    "token",
+    { detail: use },
+    {
+      severity: limit.severity,
+      title: `${title} ${left < 0 ? "has expired" : `expires in ${pluralize(Math.floor(left), "day")}`}`,
+      ...(left < 0 && { headline: "a Linode token has expired" }),
+      text: `${impact} ${replace(cluster)}`,
+      facts: [["expires", dayOf(endsAt)]],
+    },
+  );
 }

@@ -21,6 +21,8 @@ import type { CertificatePlace, Certificates } from "#cluster/machine/ops/facts/
 import { authorityNickname, qdeviceStore, qnetdStore } from "#cluster/pair/ops/nss.ts";
 import { certificateFile, defaultCertificateFile, webCertificateFile } from "#cluster/nginx/desired/nginx.ts";
 import {
+  completeAlert,
+  createAlert,
   mergeDetailedResults,
   checkObserved,
   checkResult,
@@ -97,13 +99,17 @@ function checkChain({ name, clock }: Holder, what: string, chain: readonly Valid
   const days = Math.min(...chain.map((one) => one.until - one.from)) / dayMs;
   // Nonet's own certificates are valid for ten years; publicly trusted ones for months or days.
   const isOwn = days > 1000;
-  const alert = (severity: Severity, message: string, dates: Alert["facts"] = []): Alert => ({
-    ...identifyAlert("certificate", { node: name, detail: what }),
-    severity,
-    title: `${title}${isOfSite ? ` ${what.slice(ofSite.length)}` : ""} ${name === "store" ? "in the bot's store" : `on ${name}`} ${message}`,
-    text: `${impact} ${isOwn ? "Nonet does not renew it automatically." : "Nonet normally renews it automatically, but the renewal has not succeeded."}`,
-    facts: dates,
-  });
+  const alert = (severity: Severity, message: string, dates: Alert["facts"] = []): Alert =>
+    createAlert(
+      "certificate",
+      { node: name, detail: what },
+      {
+        severity,
+        title: `${title}${isOfSite ? ` ${what.slice(ofSite.length)}` : ""} ${name === "store" ? "in the bot's store" : `on ${name}`} ${message}`,
+        text: `${impact} ${isOwn ? "Nonet does not renew it automatically." : "Nonet normally renews it automatically, but the renewal has not succeeded."}`,
+        facts: dates,
+      },
+    );
   const reportInvalid = (message: string, dates?: Alert["facts"]): Alert => ({
     ...alert("critical", message, dates),
     headline: "a certificate is not valid",
@@ -158,14 +164,12 @@ export function checkSiteCertificates(
       name === sharedName
         ? identifyAlert("shared certificate", {})
         : identifyAlert("site certificate", { detail: name });
-    return {
-      ...subject,
-      severity: "warning",
+    return completeAlert(subject, {
       title,
       ...(name === sharedName && missing.length > 0 && { headline: "a domain has no valid certificate" }),
       text: endSentence(problem),
       ...(missing.length > 0 && { visitors: browsersWarn }),
-    };
+    });
   });
   return checkResult(...alerts);
 }

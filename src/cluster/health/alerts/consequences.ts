@@ -1,5 +1,6 @@
+import { type AlertTrait } from "#core/monitoring/alerts/definition.ts";
 import type { Node, Role } from "#core/cluster/cluster.ts";
-import { listKinds, type AlertKind, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { alertKinds, findScope, hasTrait, type AlertKind, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 
 /**
  * How closely an alert is tied to its cause, the closest tie first. Each tie also has the effects of the ties after it.
@@ -50,33 +51,13 @@ interface Consequences {
   readonly effects: readonly Effect[];
 }
 
-/** The alert kinds of a split brain: two nodes are or were active at once, or the wrong one is. */
-export const splitKinds: readonly AlertKind[] = [
-  "database two",
-  "database stray",
-  "storage two",
-  "storage apart",
-  "address two",
-  "address answers",
-  "address stranger",
-];
-export const diskKinds: readonly AlertKind[] = ["disk read-only", "disk space", "disk inodes"];
-/** The alert kinds which mean that no node serves the role. */
-export const unservedKinds: readonly AlertKind[] = [
-  "outage",
-  "database none",
-  "storage none",
-  "address none",
-  "address silent",
-  "sync waits",
-  "pair quorum",
-  "fencing pending",
-];
-
-const listRoleKinds = (...except: readonly AlertKind[]) =>
-  listKinds("role").filter((kind) => !splitKinds.includes(kind) && !except.includes(kind));
+const listKinds = (trait: AlertTrait): AlertKind[] => alertKinds.filter((kind) => hasTrait({ kind }, trait));
+const roleKinds = alertKinds.filter((kind) => findScope({ kind }) === "role");
+/** Nothing explains a split brain. */
+const listRoleKinds = (...except: readonly AlertKind[]): AlertKind[] =>
+  roleKinds.filter((kind) => !hasTrait({ kind }, "splitBrain") && !except.includes(kind));
 const takeoverKinds = listRoleKinds("node gone", "handed over", "sync waits", "fencing failed", "outage");
-const nagiosKinds: readonly AlertKind[] = ["nagios host", "nagios service"];
+const nagiosKinds = listKinds("fromNagios");
 const nagiosPairChecks = /^(Pair|Quorum device|Database and replication|Replicated disk)$/;
 const nagiosPageChecks = /^(Site|Status page|Content)/;
 
@@ -139,7 +120,7 @@ const table: readonly Consequences[] = [
     ],
   },
   {
-    of: diskKinds,
+    of: listKinds("diskTrouble"),
     effects: [
       ["results", "node", ["handed over", "database server", "node service", "units", "nagios service", "pages"]],
     ],
@@ -174,7 +155,7 @@ const table: readonly Consequences[] = [
   { of: ["database filtered"], effects: [["repeats", "role", ["sync copy"]]] },
   { of: ["storage apart"], effects: [["repeats", "role", ["storage disk", "sync copy", "pair unscored"]]] },
   { of: ["node out"], effects: [["repeats", "node", ["pair aside"]]] },
-  { of: listKinds("role"), effects: [["results", "role", ["nagios service"], nagiosPairChecks]] },
+  { of: roleKinds, effects: [["results", "role", ["nagios service"], nagiosPairChecks]] },
   { of: ["site down", "pages"], effects: [["results", "anywhere", ["nagios service"], nagiosPageChecks]] },
   { of: ["site overloaded"], effects: [["results", "anywhere", ["nagios service"], /^(Site|Status page)/]] },
   { of: ["load"], effects: [["results", "anywhere", ["site overloaded"]]] },
@@ -200,13 +181,9 @@ export function isConsequence(alert: AlertSubject, cause: Cause, least: Tie = "r
 export const listCauses = <T extends AlertSubject>(alert: AlertSubject, others: readonly T[], least?: Tie): T[] =>
   others.filter((other) => other.kind !== alert.kind && isConsequence(alert, other, least));
 
-const visitorKinds = listKinds("visitors");
-
 /** Whether an alert is about failing pages. Any role can cause that, so only its timing ties it to a cause. */
 export const isAboutPages = ({ kind, detail = "" }: AlertSubject): boolean =>
-  visitorKinds.includes(kind) || (kind === "nagios service" && nagiosPageChecks.test(detail));
-
-export const isFromNagios = ({ kind }: AlertSubject): boolean => nagiosKinds.includes(kind);
+  findScope({ kind }) === "visitors" || (kind === "nagios service" && nagiosPageChecks.test(detail));
 
 /** Milliseconds for which pages may fail after a fault: a takeover, and a minute until Nagios has asked again. */
 export const aftermathMs = 150_000;

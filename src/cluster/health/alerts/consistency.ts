@@ -1,12 +1,13 @@
 import { isExcusedBy, listExcused } from "../drained-nodes.ts";
 import { queryWitnesses } from "./witnesses.ts";
 import { causeOfLoss, isConsequence, listCauses } from "./consequences.ts";
-import { parseAlertKey, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { findDefinition, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { severities } from "#core/monitoring/notice.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
-import { createFinding, degraded, type Finding } from "#cluster/observation/finding.ts";
+import { degraded, type Finding } from "#cluster/observation/finding.ts";
 import { clusterConsistency } from "../consistency/rows.ts";
 import {
+  nodeRowKey,
   emptyCell,
   createRow,
   writableDatabases,
@@ -14,11 +15,10 @@ import {
   type ConsistencyRow,
 } from "#cluster/observation/observation.ts";
 import { diffReplication } from "#cluster/database/checks/replication-diff.ts";
-import type { Alert, CheckResult, DetailedCheckResult } from "#cluster/observation/alert.ts";
+import { completeAlert, type Alert, type CheckResult, type DetailedCheckResult } from "#cluster/observation/alert.ts";
 import { checkClusterDisks } from "./disks.ts";
 import { listEvidence } from "./evidence.ts";
 import { findNextCommand } from "./next-command.ts";
-import { findRule } from "./rules.ts";
 import { isRegionDark } from "../region/region-view.ts";
 import { checkUnreachable } from "./unreachable.ts";
 
@@ -31,9 +31,8 @@ export function checkConsistency(observation: ClusterObservation): CheckResult {
   for (const row of clusterConsistency(observation)) {
     if (row.findings.some(({ level }) => level === "unknown")) unknown.push(row.key);
     for (const finding of row.findings) {
-      const key = alertKeyOf(row, finding);
-      if (key === undefined || finding.level === "unknown" || finding.level === "note") continue;
-      const subject = parseAlertKey(key);
+      const { subject, level } = finding;
+      if (subject === undefined || level === "unknown" || level === "note") continue;
       if (losses.some((loss) => isConsequence(subject, loss, "repeats"))) continue;
       alerts.push(toAlert(observation, row, finding, subject));
     }
@@ -42,10 +41,6 @@ export function checkConsistency(observation: ClusterObservation): CheckResult {
   const isExplained = (alert: Alert) => listCauses(alert, alerts, "repeats").length > 0 || isExcusedBy(drained, alert);
   return { alerts: alerts.filter((alert) => !isExplained(alert)), unknown };
 }
-
-/** The alert key of a finding; `undefined` when it raises no alert. */
-export const alertKeyOf = ({ key }: Pick<ConsistencyRow, "key">, { about }: Finding): string | undefined =>
-  about === undefined ? undefined : `${key} ${about}`;
 
 /** Suggests `/node confirm-dead`, but only while Linode reports that the node with the newest writes is not running. */
 function adviseOnLoss(observation: ClusterObservation, { kind, node }: AlertSubject): string {
@@ -69,21 +64,17 @@ function toAlert(
   { message, reason }: Finding,
   subject: AlertSubject,
 ): Alert {
-  const { severity, confirmations = 2, text, always } = findRule(subject.kind);
+  const { advice = "" } = findDefinition(subject);
   const next = findNextCommand(observation, subject);
-  const facts = [...(reason === undefined ? [] : [["error", reason] as const]), ...listEvidence(row, subject.kind)];
+  const facts = [...(reason === undefined ? [] : [["error", reason] as const]), ...listEvidence(row, subject)];
   const diff = row.key === "database" ? diffReplication(observation) : [];
-  return {
-    ...subject,
-    severity,
+  return completeAlert(subject, {
     title: message,
-    text: `${describeStandby(observation, subject)}${text}${adviseOnLoss(observation, subject)}`,
+    text: `${describeStandby(observation, subject)}${advice}${adviseOnLoss(observation, subject)}`,
     facts,
     ...(diff.length > 0 && { diff }),
     next,
-    confirmations,
-    ...(always && { always }),
-  };
+  });
 }
 
 /** The disk alerts for the nodes whose observation includes their file systems. */
@@ -97,21 +88,22 @@ export const checkObservedDisks = ({ cluster, observations }: ClusterObservation
 
 /** Rows about disks, only for those that are full or broken. */
 export const diskSpaceRows = (observation: ClusterObservation): ConsistencyRow[] =>
-  checkObservedDisks(observation).alerts.map(({ key, node, severity, title, facts = [] }) => {
-    const rowKey = `disk ${node}`;
-    return createRow({
-      key: rowKey,
+  checkObservedDisks(observation).alerts.map(({ kind, key, node = "", severity, title, facts = [] }) =>
+    createRow({
+      key: `disk ${node}`,
       what: `disk of ${node}`,
       node: facts.map(([name, value]) => `${name} ${value}`).join(", ") || emptyCell,
-      findings: [createFinding(severity === "critical" ? "degraded" : "note", title, key.slice(rowKey.length + 1))],
-    });
-  });
+      findings: [
+        { level: severity === "critical" ? "degraded" : "note", message: title, subject: { kind, key, node } },
+      ],
+    }),
+  );
 
 /** Web servers that load balancers leave out, and why; a row for each. */
 export const leftOutRows = ({ observations }: ClusterObservation): (ConsistencyRow & { readonly web: string })[] =>
   observations.flatMap(({ node: { name }, leftOut: why }) => {
     if (why?.known !== true || why.value === null) return [];
-    const findings = [degraded(`the load balancers took ${name} out of rotation: ${why.value}`)];
+    const findings = [{ ...degraded(`the load balancers took ${name} out of rotation: ${why.value}`), nodes: [name] }];
     return { web: name, ...createRow({ key: `use ${name}`, what: `use of ${name}`, node: why.value, findings }) };
   });
 
@@ -130,11 +122,11 @@ export function helpfulCommands(observation: ClusterObservation): SuggestedComma
 export function findHelp(observation: ClusterObservation, rows: readonly ConsistencyRow[]): SuggestedCommand[] {
   // Nothing can be repaired on the nodes of a region that does not answer.
   if (isRegionDark(observation)) return [];
-  const keys = new Set(rows.flatMap((row) => row.findings.flatMap((finding) => alertKeyOf(row, finding) ?? [])));
-  const gone = new Set(rows.map(({ key }) => `${key} gone`));
+  const keys = new Set(rows.flatMap((row) => row.findings.flatMap(({ subject }) => subject?.key ?? [])));
+  const hasRow = (node = "") => rows.some(({ key }) => key === nodeRowKey(node));
   const alerts = [...checkConsistency(observation).alerts, ...checkObservedDisks(observation).alerts];
   const commands = alerts
-    .filter(({ key, kind }) => keys.has(key) || gone.has(key) || kind === "reach")
+    .filter(({ key, kind, node }) => keys.has(key) || (kind === "node gone" && hasRow(node)) || kind === "reach")
     .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity))
     .flatMap(({ next }) => next ?? [])
     .filter(({ command }) => !command.startsWith("/cluster status "));

@@ -1,5 +1,4 @@
 import { type LargestFiles } from "#cluster/machine/ops/facts/largest-files.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { valueIfKnown, type Observed } from "#core/cluster/fact.ts";
 import type { FileSystem } from "#cluster/machine/ops/facts/file-systems.ts";
 import { formatSize } from "#core/util/format.ts";
@@ -9,6 +8,7 @@ import { findLargerPlan, formatStorage } from "#core/cluster/wanted-size.ts";
 import { mountPoint } from "#cluster/storage/desired/replicated-disk.ts";
 import { findWayOut } from "#cluster/observation/ways-out.ts";
 import {
+  createAlert,
   checkObserved,
   mergeDetailedResults,
   checkResult,
@@ -133,13 +133,14 @@ export function checkDisks(
 
 function checkWritable(name: string, { path, device, writable }: FileSystem): Alert | null {
   if (writable !== "lost") return null;
-  return {
-    ...identifyAlert("disk read-only", { node: name, detail: path }),
-    severity: "critical",
-    title: `${path} on ${name} is read-only`,
-    text: "The kernel remounts a file system read-only after disk errors. Check “dmesg” on the node first.",
-    facts: [["device", device]],
-  };
+  return createAlert(
+    "disk read-only",
+    { node: name, detail: path },
+    {
+      title: `${path} on ${name} is read-only`,
+      facts: [["device", device]],
+    },
+  );
 }
 
 export const isNearlyFull = (disk: FileSystem): boolean => checkSpace("", disk, []) !== null;
@@ -156,34 +157,38 @@ function checkSpace(
   const severity = [spaceSeverity, trendSeverity].includes("critical") ? "critical" : (spaceSeverity ?? trendSeverity);
   if (severity === undefined) return null;
   const when = hours === null || trendSeverity === undefined ? "" : `, full in about ${formatHours(hours)}`;
-  return {
-    ...identifyAlert("disk space", { node: name, detail: path }),
-    severity,
-    title: `${path} on ${name} is ${percent(bytes)} % full${when}`,
-    text: "Once the disk is full, nothing can be written there.",
-    facts: [
-      ["free", `${formatSize(bytes.free)} of ${formatSize(bytes.total)}`],
-      ["device", device],
-    ],
-    // A temporary large file is no trend.
-    ...(spaceSeverity === undefined && { confirmations: 2 }),
-  };
+  return createAlert(
+    "disk space",
+    { node: name, detail: path },
+    {
+      severity,
+      title: `${path} on ${name} is ${percent(bytes)} % full${when}`,
+      facts: [
+        ["free", `${formatSize(bytes.free)} of ${formatSize(bytes.total)}`],
+        ["device", device],
+      ],
+      // A temporary large file is no trend.
+      ...(spaceSeverity === undefined && { confirmations: 2 }),
+    },
+  );
 }
 
 function checkInodes(name: string, { path, device, inodes: all, writable }: FileSystem): Alert | null {
   if (all === null || writable === "no") return null;
   const severity = limits.find(({ share }) => all.free < all.total * share)?.severity;
   if (severity === undefined) return null;
-  return {
-    ...identifyAlert("disk inodes", { node: name, detail: path }),
-    severity,
-    title: `${path} on ${name} has ${percent(all)} % of its inodes in use`,
-    text: "Very many small files use them up, and without inodes no file can be created.",
-    facts: [
-      ["free", `${all.free} of ${all.total}`],
-      ["device", device],
-    ],
-  };
+  return createAlert(
+    "disk inodes",
+    { node: name, detail: path },
+    {
+      severity,
+      title: `${path} on ${name} has ${percent(all)} % of its inodes in use`,
+      facts: [
+        ["free", `${all.free} of ${all.total}`],
+        ["device", device],
+      ],
+    },
+  );
 }
 
 /** Percentage in use, rounded up like `df`; 100 only when full. */

@@ -1,5 +1,4 @@
 import { type ObservedAll } from "#core/cluster/batch-facts.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { type ItemStates } from "#cluster/machine/ops/facts/item-states.ts";
 import { compareStates, disruptionOf } from "#core/cluster/converge.ts";
 import { formatPlanDiff } from "#core/cards/plan-lines.ts";
@@ -11,7 +10,7 @@ import { drbdOptions } from "#cluster/storage/ops/drbd-options.ts";
 import { pacemaker } from "#cluster/pair/ops/pacemaker.ts";
 import { unit } from "#cluster/machine/ops/systemd.ts";
 import { findWayOut } from "#cluster/observation/ways-out.ts";
-import type { Alert, CheckResult } from "#cluster/observation/alert.ts";
+import { createAlert, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
 
 const maxDiffLines = 40;
 
@@ -81,15 +80,13 @@ function describeDrift(cluster: Cluster, changes: readonly PlannedChange[]): Ale
   const [node] = names;
   const lines = formatPlanDiff({ changes });
   const rest = lines.length - maxDiffLines;
-  return {
-    ...identifyAlert("drift", node !== undefined && names.length === 1 ? { node } : {}),
+  return createAlert("drift", node !== undefined && names.length === 1 ? { node } : {}, {
     nodes: names,
-    severity: "warning",
     title: `${nameSome(names)} ${names.length === 1 ? "differs" : "differ"} from the last build in ${nameDrift(changes)}`,
     ...(names.length === 1 && { headline: `${node} differs from its last build` }),
     diff: rest > 0 ? [...lines.slice(0, maxDiffLines), `  … ${pluralize(rest, "line")} more`] : lines,
     ...findRemedy(cluster, changes),
-  };
+  });
 }
 
 /**

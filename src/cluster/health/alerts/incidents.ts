@@ -1,17 +1,8 @@
 import type { Role } from "#core/cluster/cluster.ts";
-import { findScope, type AlertKind, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { findDefinition, findScope, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { severities } from "#core/monitoring/notice.ts";
 import type { Alert } from "#cluster/observation/alert.ts";
-import {
-  aftermathMs,
-  causeOfLoss,
-  diskKinds,
-  isAboutPages,
-  isConsequence,
-  listCauses,
-  splitKinds,
-  isFromNagios,
-} from "./consequences.ts";
+import { aftermathMs, causeOfLoss, isAboutPages, isConsequence, listCauses } from "./consequences.ts";
 
 /** An alert as it was last reported. */
 export type ReportedAlert = AlertSubject & Pick<Alert, "severity" | "title" | "text">;
@@ -89,15 +80,7 @@ export function findIncident<T extends Incident>(
   return [...(scope === "visitors" ? [hasOutage] : []), hadIt, ...rules].flatMap((rule) => incidents.filter(rule))[0];
 }
 
-/** Among equally severe causes, these kinds are named first, because they explain the most. */
-const precedence: readonly AlertKind[] = [
-  ...splitKinds,
-  ...diskKinds,
-  "handed over",
-  "node gone",
-  "database server",
-  "node service",
-];
+const defaultPrecedence = 50;
 
 /** Sorts causes before their consequences. The first alert is the cause of the most severe one. */
 export function sortByCause<T extends ReportedAlert>(alerts: readonly T[]): T[] {
@@ -106,9 +89,7 @@ export function sortByCause<T extends ReportedAlert>(alerts: readonly T[]): T[] 
     const isCause = causes.includes(alert) && listCauses(alert, causes).length === 0;
     const effects = isCause ? alerts.filter((other) => isConsequence(other, alert)) : [];
     const weight = Math.max(...[alert, ...effects].map(({ severity }) => severities.indexOf(severity)));
-    const place = precedence.includes(alert.kind)
-      ? precedence.indexOf(alert.kind)
-      : precedence.length + Number(isFromNagios(alert) || alert.kind === "load");
+    const place = findDefinition(alert).precedence ?? defaultPrecedence;
     return { alert, isCause, weight, place };
   });
   return ranked

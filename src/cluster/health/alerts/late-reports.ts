@@ -1,8 +1,8 @@
 import { type Cluster, peerOf } from "#core/cluster/cluster.ts";
-import { findScope } from "#core/monitoring/alert-kinds.ts";
+import { hasTrait, findScope } from "#core/monitoring/alert-kinds.ts";
 import type { AlertStates } from "./alert-state.ts";
 import type { Alert } from "#cluster/observation/alert.ts";
-import { aftermathMs, causeOfLoss, isAboutPages, isConsequence, isFromNagios, type Cause } from "./consequences.ts";
+import { aftermathMs, causeOfLoss, isAboutPages, isConsequence, type Cause } from "./consequences.ts";
 import type { NodeLosses } from "./lost-nodes.ts";
 
 interface RecentCause {
@@ -48,7 +48,5 @@ export function findLateReports(alerts: readonly Alert[], causes: readonly Recen
         isConsequence(alert, cause, isOver ? "results" : "follows") ||
         (isAboutPages(alert) && now - interruptedAt < aftermathMs),
     );
-  return alerts
-    .filter((alert) => (isFromNagios(alert) || alert.kind === "site errors") && isExplained(alert))
-    .map(({ key }) => key);
+  return alerts.filter((alert) => hasTrait(alert, "reportedLate") && isExplained(alert)).map(({ key }) => key);
 }

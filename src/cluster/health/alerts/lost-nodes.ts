@@ -1,8 +1,8 @@
 import { formatDuration } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
 import { causeOfLoss, isAboutPages, isConsequence } from "./consequences.ts";
-import { identifyAlert, type AlertKind, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
-import type { Alert } from "#cluster/observation/alert.ts";
+import { hasTrait, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { createAlert, type Alert } from "#cluster/observation/alert.ts";
 import { isConfirmedDown, queryWitnesses } from "./witnesses.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
 import { type ClusterObservation, observationsOfRole } from "#cluster/observation/observation.ts";
@@ -19,17 +19,6 @@ const takeoverMs = 90_000;
 const doubtMs = minuteMs;
 /** The time that a returned node gets to catch up, and Nagios to notice that. */
 const settlingMs = 5 * minuteMs;
-
-/** A standby with one of these alerts cannot take over, so paging does not wait for a takeover. */
-const unreadyKinds: readonly AlertKind[] = [
-  "node service",
-  "database server",
-  "database replication",
-  "database filtered",
-  "storage disk",
-  "sync copy",
-  "pair corosync",
-];
 
 export type NodeLosses = Readonly<Record<string, NodeLoss>>;
 
@@ -88,7 +77,7 @@ function canWait(
     return false;
   const wasPeerUnready = open.some(
     (alert) =>
-      unreadyKinds.includes(alert.kind) &&
+      hasTrait(alert, "preventsTakeover") &&
       alert.role === node.role &&
       alert.node !== node.name &&
       (alert.since ?? now) < offSince,
@@ -131,14 +120,14 @@ function checkWebServers(observation: ClusterObservation): Alert[] {
   if (!answer || isRoleServed(observation, "web") !== false) return [];
   const next = { command: `/cluster status ${observation.cluster.blueprint.name}`, label: "Show status" };
   return [
-    {
-      ...identifyAlert("outage", { role: "web" }),
-      severity: "critical",
-      title: "no web server works",
-      text: "The load balancers have nowhere to send visitors.",
-      next,
-      confirmations: 2,
-    },
+    createAlert(
+      "outage",
+      { role: "web" },
+      {
+        title: "no web server works",
+        next,
+      },
+    ),
   ];
 }
 

@@ -1,11 +1,16 @@
 import { pairRoles, type PairRole } from "#core/cluster/blueprint.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { CloudAnnouncements, CloudMaintenance, CloudNotification } from "#core/cluster/cloud-announcements.ts";
 import { isOnlyEntrance, type Cluster, type Node } from "#core/cluster/cluster.ts";
 import type { Observed } from "#core/cluster/fact.ts";
 import { formatDateTime, joinWithAnd, toSingleLine } from "#core/util/format.ts";
 import { hourMs } from "#core/util/time-units.ts";
-import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "#cluster/observation/alert.ts";
+import {
+  createAlert,
+  checkObserved,
+  checkResult,
+  type Alert,
+  type DetailedCheckResult,
+} from "#cluster/observation/alert.ts";
 
 /** Maintenance that begins sooner is a warning. */
 const soonMs = 48 * hourMs;
@@ -55,13 +60,16 @@ function toAlert(cluster: Cluster, node: Node, { type, started, at, reason }: Cl
   const { name } = node;
   const what = actions[type] ?? `does maintenance (${toSingleLine(type)}) on`;
   const when = started ? "now" : formatTimeUntil(at, now);
-  return {
-    ...identifyAlert("maintenance", { node: name }),
-    severity: started || at === null || at - now < soonMs ? "warning" : "info",
-    title: `Linode ${what} ${name} ${when}`,
-    text: describeEffect(cluster, node, type),
-    facts: [...(at === null ? [] : [["when", formatDateTime(at)] as const]), ["reason", toSingleLine(reason)]],
-  };
+  return createAlert(
+    "maintenance",
+    { node: name },
+    {
+      severity: started || at === null || at - now < soonMs ? "warning" : "info",
+      title: `Linode ${what} ${name} ${when}`,
+      text: describeEffect(cluster, node, type),
+      facts: [...(at === null ? [] : [["when", formatDateTime(at)] as const]), ["reason", toSingleLine(reason)]],
+    },
+  );
 }
 
 function describeEffect(cluster: Cluster, node: Node, type: string): string {
@@ -85,15 +93,16 @@ function checkPair(role: PairRole, planned: readonly PlannedMaintenance[]): Aler
   if (one === undefined || two === undefined) return null;
   const apart = Math.abs((one.maintenance.at ?? 0) - (two.maintenance.at ?? 0));
   if (apart >= apartMs) return null;
-  return {
-    ...identifyAlert("maintenance pair", { role }),
-    severity: "critical",
-    title: `Linode has scheduled maintenance on ${joinWithAnd(both.map(({ node }) => node.name))} at about the same time`,
-    text: "No node could take over. Ask Linode support for another time, or migrate one of them beforehand.",
-    facts: both.flatMap(({ node, maintenance }) =>
-      maintenance.at === null ? [] : [[node.name, formatDateTime(maintenance.at)] as const],
-    ),
-  };
+  return createAlert(
+    "maintenance pair",
+    { role },
+    {
+      title: `Linode has scheduled maintenance on ${joinWithAnd(both.map(({ node }) => node.name))} at about the same time`,
+      facts: both.flatMap(({ node, maintenance }) =>
+        maintenance.at === null ? [] : [[node.name, formatDateTime(maintenance.at)] as const],
+      ),
+    },
+  );
 }
 
 const severities = { critical: "critical", major: "warning", minor: "info" } as const;
@@ -110,16 +119,17 @@ function checkNotification(
   const { regions } = cluster.blueprint;
   if (region !== null && !Object.values(regions).includes(region)) return null;
   const about = node?.name ?? region;
-  return {
-    // Notifications of one type differ only by their text.
-    ...identifyAlert("provider", {
-      detail: [about ?? "account", toSingleLine(type), toSingleLine(message, 80)].join(" "),
-    }),
-    severity: severities[severity],
-    title: `Linode announces${about === null ? "" : ` for ${about}`}: ${toSingleLine(message)}`,
-    text: "See details in Linode's Cloud Manager.",
-    facts: at === null ? [] : [["when", `${formatDateTime(at)}, ${formatTimeUntil(at, now)}`]],
-  };
+  // Notifications of one type differ only by their text.
+  const detail = [about ?? "account", toSingleLine(type), toSingleLine(message, 80)].join(" ");
+  return createAlert(
+    "provider",
+    { detail },
+    {
+      severity: severities[severity],
+      title: `Linode announces${about === null ? "" : ` for ${about}`}: ${toSingleLine(message)}`,
+      facts: at === null ? [] : [["when", `${formatDateTime(at)}, ${formatTimeUntil(at, now)}`]],
+    },
+  );
 }
 
 /** `in about 2 h`, `in about 3 days`. */

@@ -1,6 +1,6 @@
 import { siteCheck } from "#cluster/admin/ops/facts/nagios.ts";
 import type { Cluster, PairRole } from "#core/cluster/cluster.ts";
-import { findScope, type AlertKind, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { hasTrait, findScope, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import type { ChangingRun } from "#core/monitoring/monitoring.ts";
 import { isAboutPages } from "./consequences.ts";
 
@@ -43,14 +43,12 @@ function canCause({ command }: ChangingRun, { nodes }: Cluster, alert: AlertSubj
   return findScope(alert) !== "role" || role === undefined || role === alert.role || dependsOnIt;
 }
 
-/** An import makes the standby lag, and nodes differ until each has a site's new tables or release. */
-const passingKinds: readonly AlertKind[] = ["database lag", "settings differ", "drift"];
 /** Nagios tells neither which site fails, nor lag from other faults of replication. Nonet's own alerts do. */
 const passingNagiosChecks = new Set([siteCheck, "Database and replication"]);
 
 /** Whether a run for one site can cause this alert, which names no site, without any harm. */
 const mayFollowSiteRun = ({ kind, detail = "" }: AlertSubject): boolean =>
-  passingKinds.includes(kind) || (kind === "nagios service" && passingNagiosChecks.has(detail));
+  hasTrait({ kind }, "followsSiteRun") || (kind === "nagios service" && passingNagiosChecks.has(detail));
 
 /**
  * The alerts that a run cannot have caused. If there is one, the result also has the other alerts about the same role,

@@ -1,6 +1,6 @@
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { findBacklog, findDrainedStandIn } from "./waits.ts";
-import { type AlertKind, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { fillPlaceholders, findDefinition, hasTrait, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { type Role } from "#core/cluster/cluster.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";
 import {
@@ -12,18 +12,29 @@ import {
 } from "#cluster/observation/observation.ts";
 import { currentHolder } from "#cluster/pair/checks/readiness.ts";
 import { findWayOut, troubleOf, type Trouble } from "#cluster/observation/ways-out.ts";
-import { findRule } from "./rules.ts";
 
 const inspections: Partial<Record<Role, string>> = { db: "replication", nfs: "drbd" };
 
-const needsBothNodes = new Set<AlertKind>(["sync waits", "sync copy", "sync undecided", "sync fenced"]);
+/** The command in the definition of an alert; `null` where the remedy lies outside of Nonet. */
+export function findUsualCommand(cluster: string, subject: AlertSubject): SuggestedCommand | null {
+  const { repair } = findDefinition(subject);
+  const { node = "", role } = subject;
+  if (repair === undefined) return null;
+  if ("trouble" in repair) return findWayOut(repair.trouble, cluster, node);
+  // An alert without a role is about no machine of the cluster: a certificate may be in the bot's store.
+  if (role === undefined && repair.command.includes("{node}")) return null;
+  const parts = { cluster, node };
+  return { command: fillPlaceholders(repair.command, parts), label: fillPlaceholders(repair.label, parts) };
+}
 
 /** The command that fixes the problem of an alert, or else the inspection that shows its details. */
 export function findNextCommand(observation: ClusterObservation, subject: AlertSubject): SuggestedCommand {
   const { cluster } = observation;
   const { kind, role } = subject;
-  const { trouble, of } = findRule(kind);
-  if (trouble === undefined || role === undefined) return inspectCommand(observation, subject);
+  const { repair } = findDefinition(subject);
+  if (repair === undefined || "command" in repair || role === undefined)
+    return findUsualCommand(cluster.blueprint.name, subject) ?? inspectCommand(observation, subject);
+  const { trouble, of } = repair;
   const forOutage =
     trouble === "unused" || trouble === "unequal" ? findWayOutOfOutage(observation, subject, role) : undefined;
   if (forOutage !== undefined) return forOutage;
@@ -32,7 +43,7 @@ export function findNextCommand(observation: ClusterObservation, subject: AlertS
   const active = pair.find(({ name }) => name === findActive(observation, role, trouble));
   const standby = of === undefined || active === undefined ? undefined : pair.find((node) => node !== active);
   const node = standby ?? named ?? active ?? pair[0];
-  if (needsBothNodes.has(kind)) {
+  if (hasTrait(subject, "needsBothNodes")) {
     const way = findWayForAbsent(observation, role, kind === "sync waits");
     if (way !== undefined) return way;
   }
@@ -98,7 +109,7 @@ function findActive(observation: ClusterObservation, role: Role, trouble: Troubl
 /** The inspection that shows details of an alert. */
 export function inspectCommand(observation: ClusterObservation, subject: AlertSubject): SuggestedCommand {
   const { name } = observation.cluster.blueprint;
-  const what = findRule(subject.kind).inspection ?? (subject.role && inspections[subject.role]);
+  const what = subject.role && inspections[subject.role];
   if (what === undefined) return { command: `/cluster status ${name}`, label: "Show status" };
   return { command: `/inspect ${what} ${name}`, label: `Inspect ${what}` };
 }

@@ -17,7 +17,7 @@ import {
 } from "#cluster/observation/observation.ts";
 import { findWayOut, troubleOf } from "#cluster/observation/ways-out.ts";
 import { canMoveRole, canSwitchOff } from "./moving-runs.ts";
-import type { Alert, CheckResult } from "#cluster/observation/alert.ts";
+import { completeAlert, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
 import { inspectCommand } from "./next-command.ts";
 
 /** Milliseconds after which the new active node counts as the normal one. */
@@ -157,11 +157,7 @@ function failoverAlert(
   const canRejoin =
     (off && troubleOf(providerMachine(observation, node)) === "off") ||
     (role === "db" && stoppedReplica(observation) === from);
-  return {
-    ...subject,
-    severity: "warning",
-    // No run explains this alert: `checkRoleMoves` has already ruled out those that could have moved the role.
-    always: true,
+  return completeAlert(subject, {
     title: movedTitle({ role, from, to }),
     headline: `${to} has taken over from ${from}`,
     text: describeFailover(from, to, { off, fenced: fenced !== undefined }),
@@ -178,7 +174,7 @@ function failoverAlert(
     next: canRejoin
       ? findWayOut("off", observation.cluster.blueprint.name, from)
       : inspectCommand(observation, subject),
-  };
+  });
 }
 
 function describeFailover(from: string, to: string, { off, fenced }: { off: boolean; fenced: boolean }): string {

@@ -1,9 +1,8 @@
 import { nodesWith, type Cluster } from "#core/cluster/cluster.ts";
 import { findLargerPlan, formatStorage } from "#core/cluster/wanted-size.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { formatSize } from "#core/util/format.ts";
 import { listRecloneNeeds, listRestoreNeeds, listSafetyCopyNeeds, type RoomReading } from "../room.ts";
-import { checkResult, mergeResults, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
+import { createAlert, checkResult, mergeResults, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
 import { isNearlyFull, suggestScaling } from "./disks.ts";
 import type { RoomNeed } from "#cluster/observation/room-need.ts";
 
@@ -55,17 +54,18 @@ function describeLack({ blueprint }: Cluster, worst: NamedNeed, others: readonly
   const fits = worst.need <= worst.free;
   const isStorage = node.role === "nfs";
   const size = isStorage ? formatStorage(blueprint.storageMb * 2).replace(" ", "") : findLargerPlan(node.type);
-  return {
-    ...identifyAlert("room", { role: node.role }),
-    severity: "warning",
-    title: `${purpose} ${fits ? "barely" : "no longer"} fits on ${isStorage ? "the storage" : node.name}`,
-    text: "Nonet refuses what does not fit. Make room before you need it.",
-    cause: fits ? "tight" : "short",
-    facts: [worst, ...others.slice(0, 3)].map((one) => [
-      `${one.purpose} on ${one.node.name}`,
-      `needs ${formatSize(one.need)}, ${formatSize(one.free)} free`,
-    ]),
-    next: { command: `/inspect disk ${blueprint.name} ${node.name}`, label: "Show what is large" },
-    more: size === undefined ? [] : [suggestScaling(blueprint.name, node, size)],
-  };
+  return createAlert(
+    "room",
+    { role: node.role },
+    {
+      title: `${purpose} ${fits ? "barely" : "no longer"} fits on ${isStorage ? "the storage" : node.name}`,
+      cause: fits ? "tight" : "short",
+      facts: [worst, ...others.slice(0, 3)].map((one) => [
+        `${one.purpose} on ${one.node.name}`,
+        `needs ${formatSize(one.need)}, ${formatSize(one.free)} free`,
+      ]),
+      next: { command: `/inspect disk ${blueprint.name} ${node.name}`, label: "Show what is large" },
+      more: size === undefined ? [] : [suggestScaling(blueprint.name, node, size)],
+    },
+  );
 }

@@ -4,7 +4,6 @@ import { isRoleServed } from "#cluster/observation/serving.ts";
 import { describeDrain } from "../drained-nodes.ts";
 import { endSentence } from "#core/util/format.ts";
 import { queryWitnesses } from "./witnesses.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import {
   type NodeObservation,
   type ClusterObservation,
@@ -13,7 +12,7 @@ import {
 } from "#cluster/observation/observation.ts";
 import { findLastRecord, isAhead } from "#cluster/pair/checks/sync/record.ts";
 import { describeHostRepair, findWayOut, troubleOf } from "#cluster/observation/ways-out.ts";
-import type { Alert, CheckResult } from "#cluster/observation/alert.ts";
+import { createAlert, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
 import { docsPath } from "#core/command/command-line.ts";
 
 /**
@@ -37,19 +36,20 @@ function allUnreachableAlert({ cluster, observations, provider }: ClusterObserva
     : running === 0
       ? "Linode says that none of its machines runs, so visitors are not served."
       : `Linode says that ${running} of ${cluster.nodes.length} machines run, so Nonet's own address has probably changed: ${lockout}`;
-  return {
-    ...identifyAlert("reach", {}),
-    severity: "critical",
-    title: `no node of ${name} answers`,
-    text,
-    facts: [
-      ["operators", operators.join(", ")],
-      ["error", observations[0]?.failure ?? ""],
-      ["Linode", provider.known ? "answers" : provider.why],
-    ],
-    next: { command: `/cluster status ${name}`, label: "Check again" },
-    confirmations: 2,
-  };
+  return createAlert(
+    "reach",
+    {},
+    {
+      title: `no node of ${name} answers`,
+      text,
+      facts: [
+        ["operators", operators.join(", ")],
+        ["error", observations[0]?.failure ?? ""],
+        ["Linode", provider.known ? "answers" : provider.why],
+      ],
+      next: { command: `/cluster status ${name}`, label: "Check again" },
+    },
+  );
 }
 
 /** A sentence that says which node, if any, does the work of an unreachable node. */
@@ -88,21 +88,24 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
     : describeStandIn(observation, node);
   const { name } = observation.cluster.blueprint;
   const standIn = isInPair ? undefined : findDrainedStandIn(observation, node.role);
-  return {
-    ...identifyAlert("node gone", { node: node.name }),
-    severity: peer !== undefined && isSeen !== true ? "critical" : "warning",
-    title,
-    ...(isOff && { headline: title }),
-    text: troubleOf(machine) === "host" ? `${text} ${describeHostRepair(name, node)}` : text,
-    facts: [
-      ["error", failure ?? ""],
-      ["Linode", machine],
-      ...(peer === undefined
-        ? []
-        : [[peer.name, isSeen === undefined ? "unknown" : isSeen ? "sees it" : "does not see it"] as const]),
-    ],
-    next: standIn ? findWayOut("unused", name, standIn.name) : findWayOut(troubleOf(machine), name, node.name),
-    // When the peer still sees the node, it is probably only slow.
-    confirmations: isOff || isIsolated ? 1 : isSeen === true ? 4 : 2,
-  };
+  return createAlert(
+    "node gone",
+    { node: node.name },
+    {
+      severity: peer !== undefined && isSeen !== true ? "critical" : "warning",
+      title,
+      ...(isOff && { headline: title }),
+      text: troubleOf(machine) === "host" ? `${text} ${describeHostRepair(name, node)}` : text,
+      facts: [
+        ["error", failure ?? ""],
+        ["Linode", machine],
+        ...(peer === undefined
+          ? []
+          : [[peer.name, isSeen === undefined ? "unknown" : isSeen ? "sees it" : "does not see it"] as const]),
+      ],
+      next: standIn ? findWayOut("unused", name, standIn.name) : findWayOut(troubleOf(machine), name, node.name),
+      // When the peer still sees the node, it is probably only slow.
+      confirmations: isOff || isIsolated ? 1 : isSeen === true ? 4 : 2,
+    },
+  );
 }

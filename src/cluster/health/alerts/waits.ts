@@ -1,6 +1,7 @@
+import { waitCodes, type WaitCode } from "#core/monitoring/alerts/definition.ts";
 import { isInService, type Node, type Role } from "#core/cluster/cluster.ts";
 import { isConfirmedDown } from "./witnesses.ts";
-import type { AlertKind, AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { fillPlaceholders, findDefinition, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { databaseStates, observationsOfRole, type ClusterObservation } from "#cluster/observation/observation.ts";
 import { describeBacklog } from "#cluster/database/checks/databases.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
@@ -8,7 +9,7 @@ import { findLastRecord, isAhead } from "#cluster/pair/checks/sync/record.ts";
 
 /** The event that a failing role is waiting for before it recovers. */
 export interface RoleWait {
-  readonly code: "drain" | "backlog" | "good-copy" | "fencing" | "quorum" | "takeover" | "return" | "catch-up";
+  readonly code: WaitCode;
   /** Follows “waiting for”. */
   readonly text: string;
 }
@@ -28,15 +29,10 @@ export const findBacklog = (observation: ClusterObservation, role: Role): string
     ? databaseStates(observationsOfRole(observation, role)).flatMap(describeBacklog)[0]
     : undefined;
 
-/** What a role waits for, by the kind of its open alerts. The first entry that matches counts. */
-const waitsByKind: readonly (readonly [AlertKind, RoleWait["code"], (node: string) => string])[] = [
-  ["sync waits", "good-copy", (node) => `${node} to become active, because only it is sure to have all writes`],
-  ["fencing pending", "fencing", (node) => `${node} to be fenced`],
-  ["fencing failed", "fencing", (node) => `${node} to be fenced`],
-  ["pair quorum", "quorum", (node) => `${node} to reach its peer or admin1`],
-  ["node gone", "return", (node) => `${node} to answer again`],
-  ["sync copy", "catch-up", (node) => `${node} to catch up`],
-];
+function listWaits(alert: AlertSubject): RoleWait[] {
+  const { waitsFor } = findDefinition(alert);
+  return waitsFor === undefined ? [] : [{ ...waitsFor, text: fillPlaceholders(waitsFor.text, { node: alert.node }) }];
+}
 
 /**
  * Finds what a failing role is waiting for; `undefined` if no recovery is in progress.
@@ -52,9 +48,7 @@ export function findWait(
   const backlog = findBacklog(observation, role);
   if (backlog !== undefined) return { code: "backlog", text: `the takeover: ${backlog}` };
 
-  const [wait] = waitsByKind.flatMap(([kind, code, describe]) =>
-    alerts.filter((alert) => alert.kind === kind).map(({ node = "" }) => ({ code, text: describe(node) })),
-  );
+  const [wait] = alerts.flatMap(listWaits).toSorted((a, b) => waitCodes.indexOf(a.code) - waitCodes.indexOf(b.code));
   const survivor = observationsOfRole(observation, role).find(
     ({ node, failure }) => failure === null && isInService(node),
   );

@@ -1,7 +1,8 @@
+import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { lacksFloatingAddress, type PairRole } from "#core/cluster/cluster.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";
 import { joinWithAnd } from "#core/util/format.ts";
-import { createFinding, degraded, type Finding } from "#cluster/observation/finding.ts";
+import { problem, createFinding, type Finding } from "#cluster/observation/finding.ts";
 import { isBgpRouted, vip } from "#cluster/pair/desired/floating.ts";
 import {
   nodeNamesCell,
@@ -29,16 +30,17 @@ export function addressRow(observation: ClusterObservation, role: PairRole): Con
   const findings = missingObservations(observations, ({ interfaces }) => interfaces);
   const isComplete = findings.length === 0;
   if (holders.length > 1)
-    findings.push({
-      level: "split",
-      message: `${joinWithAnd(holders)} both have ${address}`,
-      about: "two",
-      nodes: holders,
-    });
-  if (holders.length === 0 && isComplete) findings.push(degraded(`no ${role} node has ${address}`, "none"));
+    findings.push(
+      problem("address two", { role }, `${joinWithAnd(holders)} both have ${address}`, {
+        level: "split",
+        nodes: holders,
+      }),
+    );
+  if (holders.length === 0 && isComplete)
+    findings.push(problem("address none", { role }, `no ${role} node has ${address}`));
   if (resource.names.length === 1 && isComplete && holders.length < 2 && holders.join() !== resource.names.join()) {
     const message = `Pacemaker has ${address} on ${nodeNamesCell(resource.names)}, but it is on ${nodeNamesCell(holders)}`;
-    findings.push({ ...degraded(message, "pacemaker"), nodes: holders });
+    findings.push(problem("address pacemaker", { role }, message, { nodes: holders }));
   }
   return {
     key: `address ${role}`,
@@ -49,7 +51,7 @@ export function addressRow(observation: ClusterObservation, role: PairRole): Con
     wire: wire.text,
     findings: [
       ...findings,
-      ...resource.findings,
+      ...resource.findDisagreement(identifyAlert("address views", { role, detail: vip })),
       ...missingObservations(observations, ({ pair }) => pair),
       ...wire.findings,
       ...route.findings,
@@ -74,17 +76,15 @@ function checkReplies({ cluster, observations }: ClusterObservation, role: PairR
   const owners = replies.flat().map((who) => findOwner(observations, who) ?? `an unknown device (${who})`);
   const names = [...new Set(owners)].toSorted();
   const findings: Finding[] = [];
-  if (names.length > 1)
-    findings.push({
-      ...createFinding("split", `${joinWithAnd(names)} both answer ${requests} for ${address}`, "answers"),
-      nodes: names,
-    });
-  else if (names.length === 0) {
+  if (names.length > 1) {
+    const message = `${joinWithAnd(names)} both answer ${requests} for ${address}`;
+    findings.push(problem("address answers", { role }, message, { level: "split", nodes: names }));
+  } else if (names.length === 0) {
     const needs = isRouted ? ", which needs nginx and a BGP session on the active load balancer" : "";
-    findings.push(degraded(`no device answers ${requests} for ${address}${needs}`, "silent"));
+    findings.push(problem("address silent", { role }, `no device answers ${requests} for ${address}${needs}`));
   } else if (holders.length === 1 && names[0] !== holders[0]) {
     const message = `${address} is on ${holders[0]}, but ${names[0]} answers ${requests} for it`;
-    findings.push({ level: "split", message, about: "stranger", nodes: names });
+    findings.push(problem("address stranger", { role }, message, { level: "split", nodes: names }));
   }
   return { text: nodeNamesCell(names), findings };
 }
@@ -106,8 +106,13 @@ function checkRouting({ cluster, provider }: ClusterObservation, holders: readon
   const shared = all.flatMap(([name, has]) => (has.shared.includes(address) ? [name] : []));
   const findings = holders
     .filter((name) => !own.includes(name) && !shared.includes(name))
-    .map((name) => degraded(`${name} has ${address}, but Linode does not route it there`, `route ${name}`));
-  if (own.length === 0) findings.push(degraded(`Linode has assigned ${address} to neither load balancer`, "unrouted"));
+    .map((node) =>
+      problem("address route", { role: "lb", node }, `${node} has ${address}, but Linode does not route it there`),
+    );
+  if (own.length === 0)
+    findings.push(
+      problem("address unrouted", { role: "lb" }, `Linode has assigned ${address} to neither load balancer`),
+    );
   const sharing = shared.length === 0 ? "" : `, shared with ${joinWithAnd(shared)}`;
   return { text: `${nodeNamesCell(own)}${sharing}`, findings };
 }

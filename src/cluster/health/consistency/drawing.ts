@@ -45,9 +45,9 @@ function toTopologyNode(
   rows: readonly ConsistencyRow[],
 ): TopologyNode {
   const { name, role, region } = node;
-  const ofNode = rows.flatMap(({ key, findings }) =>
-    findings.filter(({ about = "", nodes = [] }) => [...`${key} ${about}`.split(" "), ...nodes].includes(name)),
-  );
+  const ofNode = rows
+    .flatMap(({ findings }) => findings)
+    .filter(({ subject, nodes = [] }) => subject?.node === name || nodes.includes(name));
   const problems = ofNode.filter(({ level }) => level !== "note").map(({ message }) => message);
   const isOff = observation.provider.known && providerMachine(observation, node) !== "running";
   const condition = failure === null ? toHealthState(ofNode) : isOff ? "down" : "unknown";

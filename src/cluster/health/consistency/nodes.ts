@@ -1,8 +1,9 @@
 import { describeDrain } from "../drained-nodes.ts";
 import { isLeftOut, type Cluster } from "#core/cluster/cluster.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";
-import { createFinding, degraded } from "#cluster/observation/finding.ts";
+import { problem, createFinding } from "#cluster/observation/finding.ts";
 import {
+  nodeRowKey,
   missingObservations,
   unknownCell,
   providerMachine,
@@ -19,16 +20,20 @@ export function nodeRow({ cluster, provider }: ClusterObservation, observation: 
   const findings = missingObservations([observation], () => (units.known ? interfaces : units));
   // A machine that answers is running, whatever Linode reports.
   if (provider.known && machine !== "running" && failure !== null) {
-    findings.push(degraded(`${node.name} is ${machine} at Linode`, "machine"));
+    findings.push(problem("node machine", { node: node.name }, `${node.name} is ${machine} at Linode`));
   }
   const inactive = Object.entries(valueIfKnown(units) ?? {}).filter(([, state]) => state !== "active");
-  findings.push(...inactive.map(([unit, state]) => degraded(`${unit} is ${state} on ${node.name}`, `service ${unit}`)));
-  if (isLeftOut(node)) findings.push(degraded(describeDrain(node), "out"));
+  findings.push(
+    ...inactive.map(([unit, state]) =>
+      problem("node service", { node: node.name, detail: unit }, `${unit} is ${state} on ${node.name}`),
+    ),
+  );
+  if (isLeftOut(node)) findings.push(problem("node out", { node: node.name }, describeDrain(node)));
   else if (node.drain !== undefined) findings.push(createFinding("note", describeDrain(node)));
   const problems = inactive.map(([unit, state]) => `${unit} ${state}`).join(", ");
   const services = units.known ? problems || "all services active" : `services ${unknownCell}`;
   return createRow({
-    key: `node ${node.name}`,
+    key: nodeRowKey(node.name),
     what: node.name,
     provider: machine,
     node: failure ?? ["up", services, ...describeRoles(cluster, observation)].join("; "),

@@ -1,3 +1,4 @@
+import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { findDatabaseProblems } from "#cluster/database/checks/databases.ts";
 import { findDiskProblems } from "#cluster/storage/checks/disks.ts";
 import {
@@ -15,14 +16,17 @@ import {
 export function writerRow(observation: ClusterObservation): ConsistencyRow {
   const observations = observationsOfRole(observation, "db");
   const writable = writableDatabases(observations);
-  const { names, text, findings } = resourceLocations(observations, "db_writer");
+  const { names, text, findDisagreement } = resourceLocations(observations, "db_writer");
   const active = names.length === 1 ? names[0] : undefined;
   return createRow({
     key: "database",
     what: "active database",
     pacemaker: text,
     node: kernelCell(observations, ({ database }) => database, writable),
-    findings: [...findDatabaseProblems(observation.cluster, observations, active), ...findings],
+    findings: [
+      ...findDatabaseProblems(observation.cluster, observations, active),
+      ...findDisagreement(identifyAlert("database views", { detail: "db_writer" })),
+    ],
   });
 }
 
@@ -30,12 +34,15 @@ export function writerRow(observation: ClusterObservation): ConsistencyRow {
 export function diskRow(observation: ClusterObservation): ConsistencyRow {
   const observations = observationsOfRole(observation, "nfs");
   const primaries = primaryDisks(observations);
-  const { names, text, findings } = resourceLocations(observations, "drbd", "Promoted");
+  const { names, text, findDisagreement } = resourceLocations(observations, "drbd", "Promoted");
   return createRow({
     key: "storage",
     what: "active storage node",
     pacemaker: text,
     node: kernelCell(observations, ({ drbd }) => drbd, primaries),
-    findings: [...findDiskProblems(observations, names), ...findings],
+    findings: [
+      ...findDiskProblems(observations, names),
+      ...findDisagreement(identifyAlert("storage views", { detail: "drbd" })),
+    ],
   });
 }

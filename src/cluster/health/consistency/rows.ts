@@ -1,11 +1,11 @@
 import { excuseFindings, listExcused } from "../drained-nodes.ts";
 import { pairRoles, type Node } from "#core/cluster/cluster.ts";
-import type { Finding } from "#cluster/observation/finding.ts";
 import { addressRow } from "./addresses.ts";
 import { nodeRow } from "./nodes.ts";
 import { failuresRow, fencingRow, pairRow } from "./pairs.ts";
 import { diskRow, writerRow } from "./roles.ts";
 import {
+  nodeRowKey,
   unknownCell,
   observationsOfRole,
   type ClusterObservation,
@@ -33,8 +33,12 @@ export function clusterConsistency(observation: ClusterObservation): Consistency
     ...observation.observations.map((one) => nodeRow(observation, one)),
   ]);
   if (provider.known) return rows;
-  const finding: Finding = { level: "unknown", message: `Linode does not answer (${provider.why})` };
-  return rows.map((row) => (row.provider === unknownCell ? { ...row, findings: [...row.findings, finding] } : row));
+  const message = `Linode does not answer (${provider.why})`;
+  return rows.map((row) => {
+    if (row.provider !== unknownCell) return row;
+    const nodes = observation.cluster.nodes.map(({ name }) => name).filter((name) => nodeRowKey(name) === row.key);
+    return { ...row, findings: [...row.findings, { level: "unknown", message, nodes }] };
+  });
 }
 
 /** Consistency rows about a node and its pair; for admin, about all pairs, which need its vote and its records. */
@@ -45,7 +49,7 @@ export const nodeConsistency = (observation: ClusterObservation, node: Node): Co
 function withoutDrained(observation: ClusterObservation, rows: ConsistencyRow[]): ConsistencyRow[] {
   const drained = listExcused(observation);
   if (drained.length === 0) return rows;
-  return rows.map((row) => ({ ...row, findings: excuseFindings(drained, row.findings, row.key) }));
+  return rows.map((row) => ({ ...row, findings: excuseFindings(drained, row.findings) }));
 }
 
 function listRowsOfRole(observation: ClusterObservation, { role }: Node): ConsistencyRow[] {

@@ -2,7 +2,7 @@ import { nodesWith } from "#core/cluster/cluster.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";
 import { nameSites, type SiteHealth } from "#core/monitoring/site-health.ts";
 import { joinWithAnd } from "#core/util/format.ts";
-import { createFinding, degraded } from "#cluster/observation/finding.ts";
+import { problem, type Finding, createFinding, degraded } from "#cluster/observation/finding.ts";
 import {
   createRow,
   unknownCell,
@@ -38,12 +38,18 @@ export function describeFailingSites(sites: readonly SiteHealth[]): string {
   return `${nameSites(sites)} ${fail} ${state === "errors" ? "for some visitors" : "on a web server"}`;
 }
 
+function toFinding(health: SiteHealth | undefined, message: string): Finding {
+  const { state, site = "" } = health ?? {};
+  const hasAlert = state === "down" || state === "overloaded" || state === "errors";
+  return hasAlert ? problem(`site ${state}`, { site }, message) : degraded(message);
+}
+
 /** Rows about the sites that fail, or of which nothing is known. Those with the same symptoms share one. */
 export function listSiteRows({ sites = [] }: Pick<ClusterObservation, "sites">): ConsistencyRow[] {
   const failing = Map.groupBy(sites, describeSymptoms);
   failing.delete("");
   const rows = [...failing].map(([symptoms, group]) => {
-    const finding = degraded(`${describeFailingSites(group)} (${symptoms})`, group[0]?.state);
+    const finding = toFinding(group[0], `${describeFailingSites(group)} (${symptoms})`);
     return createRow({
       key: `site ${group[0]?.site}`,
       what: `visitors of ${nameSites(group)}`,
@@ -64,7 +70,7 @@ export function listUpstreamRows({ cluster, observations }: ClusterObservation):
     const unused = webs.filter(({ privateIp }) => valueIfKnown(upstreams)?.includes(privateIp ?? "") === false);
     if (unused.length === 0 || node.drain !== undefined) return [];
     const names = joinWithAnd(unused.map(({ name }) => name));
-    const findings = [degraded(`${node.name} sends no visitors to ${names}`)];
+    const findings = [{ ...degraded(`${node.name} sends no visitors to ${names}`), nodes: [node.name] }];
     return [
       createRow({
         key: `upstreams ${node.name}`,

@@ -1,10 +1,9 @@
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { docsPath } from "#core/command/command-line.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { isUnanswered } from "#core/monitoring/site-health.ts";
 import { formatDuration, formatUtcTime, joinWithAnd } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
-import type { Alert } from "#cluster/observation/alert.ts";
+import { createAlert, type Alert } from "#cluster/observation/alert.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import { judgeRegion, listAdminProbes, type RegionVerdict } from "./judge-region.ts";
 import { isInRegion, type RegionView } from "./region-view.ts";
@@ -40,22 +39,24 @@ export function reportSilentRegion(observation: ClusterObservation, view: Region
   const title = ["dark", "provider_silent"].includes(verdict)
     ? `the region ${regions.cluster} does not answer`
     : `Nonet cannot reach ${regions.cluster}`;
-  return {
-    ...identifyAlert("region", { detail: regions.cluster }),
-    severity: "critical",
-    title,
-    headline: title,
-    text: advice[verdict === "dark" && !canLeave ? "no_backups" : verdict],
-    facts: [
-      ["Nonet", `reaches none of the ${count} nodes in ${regions.cluster}`],
-      [`admin1 in ${regions.admin}`, describeAdmin(observation, view, count)],
-      ["Linode", describeProvider(view)],
-      ["backups", describeBackups(view, now)],
-    ],
-    next: canLeave ? offerFailover(name, `Leave ${regions.cluster}`) : offerCheck(name),
-    more: canLeave ? [offerCheck(name)] : [],
-    confirmations: 2,
-  };
+  return createAlert(
+    "region",
+    { detail: regions.cluster },
+    {
+      title,
+      headline: title,
+      text: advice[verdict === "dark" && !canLeave ? "no_backups" : verdict],
+      facts: [
+        ["Nonet", `reaches none of the ${count} nodes in ${regions.cluster}`],
+        [`admin1 in ${regions.admin}`, describeAdmin(observation, view, count)],
+        ["Linode", describeProvider(view)],
+        ["backups", describeBackups(view, now)],
+      ],
+      next: canLeave ? offerFailover(name, `Leave ${regions.cluster}`) : offerCheck(name),
+      more: canLeave ? [offerCheck(name)] : [],
+      confirmations: 2,
+    },
+  );
 }
 
 function describeAdmin(observation: ClusterObservation, { isAdminSilent, pinged }: RegionView, count: number): string {
@@ -87,16 +88,18 @@ function describeBackups({ backups }: RegionView, now: number): string {
 export function reportMove({ cluster }: ClusterObservation, isRunning: boolean): Alert {
   const { name, regions } = cluster.blueprint;
   const title = isRunning ? "the cluster moves to another region" : `the move to ${regions.cluster} is unfinished`;
-  return {
-    ...identifyAlert("region", {}),
-    severity: "critical",
-    title,
-    headline: title,
-    text: isRunning
-      ? "The card of /failover region shows how far it is. This alert ends when the new machines serve visitors."
-      : "The new machines have taken over, but the restore on them has not ended. The same command continues where it has stopped.",
-    next: isRunning ? offerCheck(name) : offerFailover(name, "Continue the move"),
-  };
+  return createAlert(
+    "region",
+    {},
+    {
+      title,
+      headline: title,
+      text: isRunning
+        ? "The card of /failover region shows how far it is. This alert ends when the new machines serve visitors."
+        : "The new machines have taken over, but the restore on them has not ended. The same command continues where it has stopped.",
+      next: isRunning ? offerCheck(name) : offerFailover(name, "Continue the move"),
+    },
+  );
 }
 
 /** The alert about a region that is no longer silent, but whose cluster does not work fully yet. */
@@ -105,13 +108,15 @@ export function reportReturn({ cluster, observations }: ClusterObservation): Ale
   const nodes = observations.filter(({ node }) => isInRegion(node));
   const answering = nodes.filter(({ failure }) => failure === null);
   const title = `the cluster is starting in ${regions.cluster}`;
-  return {
-    ...identifyAlert("region", { detail: regions.cluster }),
-    severity: "critical",
-    title,
-    headline: title,
-    text: "Wait: the pairs start by themselves. What is still wrong after some minutes gets a card of its own.",
-    facts: [["Nonet", `reaches ${answering.length} of the ${nodes.length} nodes in ${regions.cluster}`]],
-    next: offerCheck(name),
-  };
+  return createAlert(
+    "region",
+    { detail: regions.cluster },
+    {
+      title,
+      headline: title,
+      text: "Wait: the pairs start by themselves. What is still wrong after some minutes gets a card of its own.",
+      facts: [["Nonet", `reaches ${answering.length} of the ${nodes.length} nodes in ${regions.cluster}`]],
+      next: offerCheck(name),
+    },
+  );
 }

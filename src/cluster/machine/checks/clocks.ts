@@ -2,6 +2,8 @@ import type { Observed } from "#core/cluster/fact.ts";
 import { identifyAlert, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import type { ClockState } from "../ops/facts/clock.ts";
 import {
+  completeAlert,
+  createAlert,
   mergeDetailedResults,
   checkObserved,
   checkResult,
@@ -70,12 +72,10 @@ function findBotOffset(offsets: readonly Offset[]): number {
 
 function skewAlert(subject: AlertSubject, what: string, off: number): Alert {
   const seconds = Math.abs(off) / 1000;
-  return {
-    ...subject,
+  return completeAlert(subject, {
     severity: Math.abs(off) > badSkewMs ? "critical" : "warning",
     title: `${what} is ${seconds < 100 ? seconds.toFixed(1) : Math.round(seconds)} s ${off > 0 ? "ahead" : "behind"}`,
-    text: `Logs get out of order, and TLS, one-time codes and signatures can fail. Check ${subject.kind === "clock bot" ? "the time service of the machine that runs Nonet" : "“chronyc tracking” on the node"}.`,
-  };
+  });
 }
 
 function checkChrony(name: string, { at, kept, follows }: ClockState): Alert | null {
@@ -83,15 +83,17 @@ function checkChrony(name: string, { at, kept, follows }: ClockState): Alert | n
     severity: Alert["severity"],
     title: string,
     advice = "Check that UDP port 123 is open to NTP servers.",
-  ): Alert => ({
-    ...identifyAlert("clock source", { node: name }),
-    severity,
-    title,
-    text: `The clock drifts by about a second every few days. ${advice}`,
-    facts: !kept || follows === null ? [] : [["source", follows.source]],
-    // Synchronization takes some minutes after a boot.
-    confirmations: 3,
-  });
+  ): Alert =>
+    createAlert(
+      "clock source",
+      { node: name },
+      {
+        severity,
+        title,
+        text: `The clock drifts by about a second every few days. ${advice}`,
+        facts: !kept || follows === null ? [] : [["source", follows.source]],
+      },
+    );
   if (!kept)
     return alert("warning", `chrony is not running on ${name}`, "Start it there with “systemctl start chrony”.");
   if (follows === null) return alert("info", `chrony on ${name} has no time source`);

@@ -1,7 +1,12 @@
 import type { Observed } from "#core/cluster/fact.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { HostState } from "../ops/facts/host.ts";
-import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "#cluster/observation/alert.ts";
+import {
+  createAlert,
+  checkObserved,
+  checkResult,
+  type Alert,
+  type DetailedCheckResult,
+} from "#cluster/observation/alert.ts";
 
 /** Minimum percentage of available memory. */
 const minMemoryPercent = 5;
@@ -33,12 +38,13 @@ export function checkHost(
 
 function checkUnits(name: string, { failed }: HostState): Alert | null {
   if (failed.length === 0) return null;
-  return {
-    ...identifyAlert("units", { node: name }),
-    severity: "warning",
-    title: `failed systemd units on ${name}: ${failed.join(", ")}`,
-    text: "See the cause with “journalctl -u UNIT”. After the repair, “systemctl reset-failed” clears this alert.",
-  };
+  return createAlert(
+    "units",
+    { node: name },
+    {
+      title: `failed systemd units on ${name}: ${failed.join(", ")}`,
+    },
+  );
 }
 
 function checkKills(name: string, host: HostState, before: PreviousHostState | null): Alert | null {
@@ -46,32 +52,34 @@ function checkKills(name: string, host: HostState, before: PreviousHostState | n
   const isSameBoot = host.uptimeSeconds >= before.uptimeSeconds;
   const killed = host.outOfMemory - (isSameBoot ? before.outOfMemory : 0);
   if (killed <= 0) return null;
-  return {
-    ...identifyAlert("oom", { node: name }),
-    severity: "warning",
-    title: `${name} ran out of memory; the kernel killed ${killed === 1 ? "a process" : `${killed} processes`}`,
-    text: "A service may have stopped or restarted. Find what used the memory with “journalctl -k”, or resize the machine.",
-    facts: [["available", `${host.memoryMb.available} of ${host.memoryMb.total} MB`]],
-  };
+  return createAlert(
+    "oom",
+    { node: name },
+    {
+      title: `${name} ran out of memory; the kernel killed ${killed === 1 ? "a process" : `${killed} processes`}`,
+      facts: [["available", `${host.memoryMb.available} of ${host.memoryMb.total} MB`]],
+    },
+  );
 }
 
 function checkMemory(name: string, { memoryMb: { total, available } }: HostState): Alert | null {
   if (available * 100 >= total * minMemoryPercent) return null;
-  return {
-    ...identifyAlert("memory", { node: name }),
-    severity: "warning",
-    title: `${name} has ${available} of ${total} MB of memory available`,
-    text: "The kernel will soon start killing processes.",
-    confirmations: 2,
-  };
+  return createAlert(
+    "memory",
+    { node: name },
+    {
+      title: `${name} has ${available} of ${total} MB of memory available`,
+    },
+  );
 }
 
 function checkEndedSession(name: string, { endedSession }: HostState): Alert | null {
   if (endedSession === undefined) return null;
-  return {
-    ...identifyAlert("query", { node: name }),
-    severity: "warning",
-    title: `${name} ended a query of ${endedSession.user} that was about to use up its ${endedSession.resource}`,
-    text: "That request or job failed, and its open transaction was rolled back. Make the query smaller, or the databases larger.",
-  };
+  return createAlert(
+    "query",
+    { node: name },
+    {
+      title: `${name} ended a query of ${endedSession.user} that was about to use up its ${endedSession.resource}`,
+    },
+  );
 }

@@ -1,9 +1,8 @@
 import type { Blueprint } from "#core/cluster/blueprint.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { Observed } from "#core/cluster/fact.ts";
 import { pluralize } from "#core/util/format.ts";
 import { parseRootKey, type RootKey } from "../ops/facts/root-keys.ts";
-import { checkObserved, checkResult, type DetailedCheckResult } from "#cluster/observation/alert.ts";
+import { createAlert, checkObserved, checkResult, type DetailedCheckResult } from "#cluster/observation/alert.ts";
 
 /** Finds keys that may log in as root and are neither Nonet's own nor named in the blueprint. The key is `root-key NODE`. */
 export function checkRootKeys(
@@ -17,12 +16,18 @@ export function checkRootKeys(
   return checkObserved(observed, name, prefix, (keys) => {
     const foreign = keys.filter(({ key }) => !known.has(key));
     if (foreign.length === 0) return checkResult();
-    return checkResult({
-      ...identifyAlert("root key", { node: name }),
-      severity: "warning",
-      title: `${pluralize(foreign.length, "unknown SSH key")} can log in to ${name} as root`,
-      text: "Remove it from /root/.ssh on the node, or add it to “rootKeys” of the cluster in nonet.yaml.",
-      facts: foreign.map(({ key, comment }) => [comment || "no comment", `${key.split(" ")[0]} …${key.slice(-16)}`]),
-    });
+    return checkResult(
+      createAlert(
+        "root key",
+        { node: name },
+        {
+          title: `${pluralize(foreign.length, "unknown SSH key")} can log in to ${name} as root`,
+          facts: foreign.map(({ key, comment }) => [
+            comment || "no comment",
+            `${key.split(" ")[0]} …${key.slice(-16)}`,
+          ]),
+        },
+      ),
+    );
   });
 }

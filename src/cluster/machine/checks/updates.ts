@@ -1,10 +1,15 @@
 import { z } from "zod";
 import type { Observed } from "#core/cluster/fact.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { joinWithAnd, pluralize } from "#core/util/format.ts";
 import type { Restarts } from "../ops/facts/restarts.ts";
 import type { Update, Updates } from "../ops/facts/updates.ts";
-import { notChecked, checkObserved, checkResult, type DetailedCheckResult } from "#cluster/observation/alert.ts";
+import {
+  createAlert,
+  notChecked,
+  checkObserved,
+  checkResult,
+  type DetailedCheckResult,
+} from "#cluster/observation/alert.ts";
 
 /** Maximum age of package lists in days. */
 const maxListAgeDays = 3;
@@ -21,13 +26,16 @@ export function checkUpdates(name: string, observed: Observed<Updates>): Detaile
       const why = findObstacle(ageSeconds, keptBack);
       return why === null ? checkResult() : notChecked(key, `unknown whether ${name} needs security updates: ${why}`);
     }
-    return checkResult({
-      ...identifyAlert("updates", { node: name }),
-      severity: "warning",
-      title: `${name} needs ${pluralize(security.length, "security update")}`,
-      text: "Install them with /cluster upgrade, one node at a time.",
-      facts: evidence(security),
-    });
+    return checkResult(
+      createAlert(
+        "updates",
+        { node: name },
+        {
+          title: `${name} needs ${pluralize(security.length, "security update")}`,
+          facts: evidence(security),
+        },
+      ),
+    );
   });
 }
 
@@ -52,13 +60,17 @@ export function checkPendingRestarts(name: string, observed: Observed<Restarts>)
     const { machine, services } = findDueRestarts(restarts);
     if (machine.length + services.length === 0) return checkResult();
     const what = machine.length > 0 ? name : `${pluralize(services.length, "service")} of ${name}`;
-    return checkResult({
-      ...identifyAlert("restart", { node: name }),
-      severity: "info",
-      title: `${what} ${machine.length > 0 || services.length === 1 ? "needs" : "need"} a restart after updates`,
-      text: `Old code is still running: ${joinWithAnd([...machine, ...services])}. /cluster upgrade restarts it.`,
-      facts: kernel === null ? [] : [["kernel", `${kernel.running} runs, ${kernel.newest} is installed`]],
-    });
+    return checkResult(
+      createAlert(
+        "restart",
+        { node: name },
+        {
+          title: `${what} ${machine.length > 0 || services.length === 1 ? "needs" : "need"} a restart after updates`,
+          text: `Old code is still running: ${joinWithAnd([...machine, ...services])}. /cluster upgrade restarts it.`,
+          facts: kernel === null ? [] : [["kernel", `${kernel.running} runs, ${kernel.newest} is installed`]],
+        },
+      ),
+    );
   });
 }
 

@@ -4,7 +4,7 @@ import type { Node, Role } from "#core/cluster/cluster.ts";
 import { joinWithAnd, nameSome, pluralize } from "#core/util/format.ts";
 import type { SettingSource, UsedSettings } from "../ops/facts/used-settings.ts";
 import { findWayOut, type Trouble } from "#cluster/observation/ways-out.ts";
-import type { Alert } from "#cluster/observation/alert.ts";
+import { createAlert, type Alert } from "#cluster/observation/alert.ts";
 
 export interface SettingsReading {
   readonly node: Node;
@@ -84,18 +84,20 @@ export function compareSettings(
       .map((node) => findWayOut(trouble, cluster, node));
     const lines = found.flatMap((mismatch) => formatValues(nodes, mismatch));
     const rest = lines.length > maxDiffLines ? [`  … ${pluralize(lines.length - maxDiffLines, "line")} more`] : [];
-    return {
-      ...identifyAlert("settings differ", { role, detail: group }),
-      severity: "warning",
-      text,
-      next,
-      more,
-      cause: suspects.join(),
-      title: `${joinWithAnd(nodes)} differ in ${nameSome(found.map(({ name }) => name))}`,
-      diff: [formatHeading(`what the ${role} nodes use`), ...lines.slice(0, maxDiffLines), ...rest],
-      // A new table reaches the standby a moment later.
-      ...(group === "database" && { confirmations: 2 }),
-    };
+    return createAlert(
+      "settings differ",
+      { role, detail: group },
+      {
+        text,
+        next,
+        more,
+        cause: suspects.join(),
+        title: `${joinWithAnd(nodes)} differ in ${nameSome(found.map(({ name }) => name))}`,
+        diff: [formatHeading(`what the ${role} nodes use`), ...lines.slice(0, maxDiffLines), ...rest],
+        // A new table reaches the standby a moment later.
+        ...(group === "database" && { confirmations: 2 }),
+      },
+    );
   });
 }
 
@@ -173,13 +175,14 @@ function isOwn({ source, values, fromImage }: Mismatch, at: number): boolean {
 export function checkValidity(cluster: string, { node, settings: { invalid = {} } }: SettingsReading): Alert[] {
   const programs = Object.keys(invalid);
   if (programs.length === 0) return [];
-  const alert: Alert = {
-    ...identifyAlert("settings invalid", { node: node.name }),
-    severity: "warning",
-    title: `${joinWithAnd(programs)} on ${node.name} would not start again`,
-    text: "Its configuration has an error. Rebuilding the node ends that, but loses its own files; to keep them, correct the error by hand.",
-    facts: Object.entries(invalid),
-    next: findWayOut("altered", cluster, node.name),
-  };
+  const alert: Alert = createAlert(
+    "settings invalid",
+    { node: node.name },
+    {
+      title: `${joinWithAnd(programs)} on ${node.name} would not start again`,
+      facts: Object.entries(invalid),
+      next: findWayOut("altered", cluster, node.name),
+    },
+  );
   return [alert];
 }

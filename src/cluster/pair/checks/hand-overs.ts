@@ -1,7 +1,6 @@
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { observationsOfRole, type ClusterObservation } from "#cluster/observation/observation.ts";
 import { dataRoles, findReport, type DataRole } from "./sync/record.ts";
-import { checkResult, mergeResults, type CheckResult } from "#cluster/observation/alert.ts";
+import { createAlert, checkResult, mergeResults, type CheckResult } from "#cluster/observation/alert.ts";
 import { findWayOut } from "#cluster/observation/ways-out.ts";
 
 /**
@@ -17,13 +16,16 @@ function checkPair(observation: ClusterObservation, role: DataRole): CheckResult
   const [node] = reports.flatMap(({ handedOver }) => handedOver ?? []);
   if (node === undefined) return checkResult();
   const { name } = observation.cluster.blueprint;
-  return checkResult({
-    ...identifyAlert("handed over", { role, node }),
-    severity: "warning",
-    title: `${node} handed over, because its disk took no writes`,
-    text: "It restarted itself to make way for its peer. Its disk was full, broken or stalled.",
-    // A disk that is still full or read-only has an alert of its own, which leads the incident with its button.
-    next: findWayOut("unused", name, node),
-    more: [{ command: `/inspect disk ${name} ${node}`, label: "Inspect disk" }],
-  });
+  return checkResult(
+    createAlert(
+      "handed over",
+      { role, node },
+      {
+        title: `${node} handed over, because its disk took no writes`,
+        // A disk that is still full or read-only has an alert of its own, which leads the incident with its button.
+        next: findWayOut("unused", name, node),
+        more: [{ command: `/inspect disk ${name} ${node}`, label: "Inspect disk" }],
+      },
+    ),
+  );
 }

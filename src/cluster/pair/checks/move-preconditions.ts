@@ -120,11 +120,11 @@ function checkMembers(move: Move): CheckOutcome {
   const rejoin = (node: string) => wayOutCommand(cluster, "unused", node);
   const back = (node: string) => `Return it to service: ${rejoin(node)}.`;
   const stops: Stops = [
-    ["unseen", "not_a_member", (node) => `Bring ${node} back into its pair: ${findWayBack(move, node)}.`],
-    ["aside", "set_aside", back],
-    ["maintenance", "set_aside", () => `When the maintenance is done, end it: ${rejoin(to.name)}.`],
-    ["banned", "set_aside", (node) => (node === to.name ? `Let Pacemaker use it again: ${rejoin(node)}.` : null)],
-    ["unscored", "no_score", (node) => (node === to.name ? back(node) : null)],
+    ["pair unseen", "not_a_member", (node) => `Bring ${node} back into its pair: ${findWayBack(move, node)}.`],
+    ["pair aside", "set_aside", back],
+    ["fencing maintenance", "set_aside", () => `When the maintenance is done, end it: ${rejoin(to.name)}.`],
+    ["pair banned", "set_aside", (node) => (node === to.name ? `Let Pacemaker use it again: ${rejoin(node)}.` : null)],
+    ["pair unscored", "no_score", (node) => (node === to.name ? back(node) : null)],
   ];
   const stop = refuseUnknown(move, "status") ?? findStop(findings, stops) ?? refuseClockSkew(views);
   const names = nodesWith(cluster, role).map(({ name }) => name);
@@ -148,7 +148,11 @@ function refuseClockSkew(views: PairObservation["views"]): CheckOutcome | undefi
 
 function checkQuorum(move: Move): CheckOutcome {
   const repair = `If it lost one more vote, the pair would stop. To start the missing services: ${wayOutCommand(move.cluster, "different", "")}.`;
-  const stops: Stops = ["corosync", "quorum", "votes"].map((kind) => [kind, "no_quorum", () => repair]);
+  const stops: Stops = (["pair corosync", "pair quorum", "pair votes"] as const).map((kind) => [
+    kind,
+    "no_quorum",
+    () => repair,
+  ]);
   const stop = refuseUnknown(move, "quorum") ?? findStop(move.findings, stops);
   const { votes = 0, expected = 0 } = valueIfKnown(move.views[0]?.quorum) ?? {};
   return stop ?? { finding: `${votes} of ${expected} votes, including the quorum server's.` };
@@ -159,10 +163,10 @@ function checkActions(move: Move): CheckOutcome {
   const again = `Fix the cause, then have Pacemaker try again: ${wayOutCommand(cluster, "unused", to.name)}.`;
   const failed = views.flatMap(({ status }) => (status.known ? findFailedActions(role, status.value) : []));
   const stops: Stops = [
-    ["broken", "failed_actions", () => again],
+    ["resource broken", "failed_actions", () => again],
     // Any failure on the target blocks, even a recovered one: Pacemaker moves no resource to a node on which it has
     // just failed.
-    ["", "failed_actions", (node) => (node === to.name ? again : null)],
+    ["action failed", "failed_actions", (node) => (node === to.name ? again : null)],
   ];
   const stop = refuseUnknown(move, "status") ?? findStop(failed, stops) ?? refuseUnknown(move, "idle");
   if (stop !== undefined) return stop;
@@ -182,7 +186,11 @@ function checkFencing(move: Move): CheckOutcome {
   if (!isFencingEnabled(blueprint, move.role))
     return { finding: `Disabled for ${move.role} in the blueprint of ${blueprint.name}.` };
   const restore = () => `/cluster build ${blueprint.name} restores token, agent and resources.`;
-  const stops: Stops = [["off", "no_fencing", restore], ["no device", "no_fencing", restore], pendingFencing];
+  const stops: Stops = [
+    ["fencing off", "no_fencing", restore],
+    ["fencing no device", "no_fencing", restore],
+    pendingFencing,
+  ];
   const stop = refuseUnknown(move, "status") ?? findStop(move.findings, stops);
   return stop ?? { finding: "Both nodes can fence each other." };
 }

@@ -11,7 +11,7 @@ import {
 import type { QuorumState } from "../ops/facts/quorum.ts";
 import { findObstacles } from "../ops/pacemaker-obstacles.ts";
 import { missingObservations, type NodeObservation } from "#cluster/observation/observation.ts";
-import { createFinding, degraded, type Finding } from "#cluster/observation/finding.ts";
+import { isOfKind, problem, type Finding } from "#cluster/observation/finding.ts";
 
 /** The status of Pacemaker and of Corosync's quorum, as one node of a pair reports them. */
 export type PairObservation = Pick<NodeObservation, "node" | "failure" | "pair" | "quorum">;
@@ -32,10 +32,10 @@ export function findMemberProblems(
     ...missingObservations(observations, ({ pair }) => pair),
     ...observations.flatMap(({ node, quorum }) => {
       const state = valueIfKnown(quorum);
-      return state === undefined ? [] : checkQuorum(node.name, state);
+      return state === undefined ? [] : checkQuorum(role, node.name, state);
     }),
-    ...views.flatMap(({ by, status }) => checkView(by, status, names)),
-    ...views.slice(0, 1).flatMap(({ status }) => [...checkPromotion(status, names), ...checkBans(status)]),
+    ...views.flatMap(({ by, status }) => checkView(role, by, status, names)),
+    ...views.slice(0, 1).flatMap(({ status }) => [...checkPromotion(role, status, names), ...checkBans(role, status)]),
   ];
 }
 
@@ -61,40 +61,43 @@ export function findPairProblems(
  */
 export function pairNotReady(cluster: Cluster, node: Node, role: PairRole, status: PairStatus): string | undefined {
   const observation = { node, failure: null, pair: { known: true, value: status } } as const;
-  const unseen = findMemberProblems(cluster, role, [observation]).find(({ about }) => about?.startsWith("unseen "));
+  const unseen = findMemberProblems(cluster, role, [observation]).find((one) => isOfKind(one, "pair unseen"));
   if (unseen !== undefined) return unseen.message;
   return status.quorate ? undefined : "the pair has no quorum; check that it reaches the quorum server on admin";
 }
 
-function checkQuorum(name: string, quorum: QuorumState | null): Finding[] {
-  const found = (kind: string, message: string) => [degraded(message, `${kind} ${name}`)];
-  if (quorum === null) return found("corosync", `Corosync does not run on ${name}`);
-  if (!quorum.quorate) return found("quorum", `${name} has no quorum`);
+function checkQuorum(role: PairRole, node: string, quorum: QuorumState | null): Finding[] {
+  if (quorum === null) return [problem("pair corosync", { role, node }, `Corosync does not run on ${node}`)];
+  if (!quorum.quorate) return [problem("pair quorum", { role, node }, `${node} has no quorum`)];
   if (quorum.votes >= quorum.expected) return [];
-  return found("votes", `${name} sees ${quorum.votes} of ${quorum.expected} votes`);
+  return [problem("pair votes", { role, node }, `${node} sees ${quorum.votes} of ${quorum.expected} votes`)];
 }
 
-function checkView(by: string, status: PairStatus, names: readonly string[]): Finding[] {
+function checkView(role: PairRole, by: string, status: PairStatus, names: readonly string[]): Finding[] {
   const findings: Finding[] = [];
-  for (const name of names) {
-    const unseen = name === by ? `${name} is not online in its pair yet` : `${by} does not see ${name} in its pair`;
-    if (status.online[name] !== true) findings.push(degraded(unseen, `unseen ${by} ${name}`));
-    if (status.aside.includes(name)) findings.push(degraded(`${name} is in standby or maintenance`, `aside ${name}`));
+  for (const node of names) {
+    const unseen = node === by ? `${node} is not online in its pair yet` : `${by} does not see ${node} in its pair`;
+    if (status.online[node] !== true)
+      findings.push(problem("pair unseen", { role, node, detail: by }, unseen, { nodes: [by] }));
+    if (status.aside.includes(node))
+      findings.push(problem("pair aside", { role, node }, `${node} is in standby or maintenance`));
   }
   return findings;
 }
 
 /** Nodes that are online, but that Pacemaker would not promote. */
-const checkPromotion = (status: PairStatus, names: readonly string[]): Finding[] =>
+const checkPromotion = (role: PairRole, status: PairStatus, names: readonly string[]): Finding[] =>
   names
-    .filter((name) => findObstacles(status, name).includes("no promotion score"))
-    .map((name) => degraded(`Pacemaker would not promote ${name}: it has no promotion score`, `unscored ${name}`));
+    .filter((node) => findObstacles(status, node).includes("no promotion score"))
+    .map((node) =>
+      problem("pair unscored", { role, node }, `Pacemaker would not promote ${node}: it has no promotion score`),
+    );
 
 /**
  * Reports nodes that cannot take over because of a location constraint or their fail count. Failures of a fence device
  * are ignored, because a node can take over without running its peer's device.
  */
-function checkBans({ bans = [], exhausted = [], online }: PairStatus): Finding[] {
+function checkBans(role: PairRole, { bans = [], exhausted = [], online }: PairStatus): Finding[] {
   const devices = Object.keys(online).map((name) => fenceDevice({ name }));
   const reasons = [
     ...bans.map(({ id, resource, node }) => ({ node, reason: `the constraint ${id} keeps ${resource} off it` })),
@@ -102,10 +105,11 @@ function checkBans({ bans = [], exhausted = [], online }: PairStatus): Finding[]
       .filter(({ resource }) => !devices.includes(resource))
       .map(({ resource, node }) => ({ node, reason: `${resource} has failed there too often` })),
   ];
-  return [...Map.groupBy(reasons, ({ node }) => node)].map(([node, own]) => ({
-    ...degraded(`${node} cannot take over`, `banned ${node}`),
-    reason: own.map(({ reason }) => reason).join("; "),
-  }));
+  return [...Map.groupBy(reasons, ({ node }) => node)].map(([node, own]) =>
+    problem("pair banned", { role, node }, `${node} cannot take over`, {
+      reason: own.map(({ reason }) => reason).join("; "),
+    }),
+  );
 }
 
 /**
@@ -116,15 +120,15 @@ export function findFencingProblems(cluster: Cluster, role: PairRole, status: Pa
   const findings: Finding[] = [];
   if (status.fencing !== isFencingEnabled(cluster.blueprint, role)) {
     const state = status.fencing ? "enabled" : "disabled";
-    findings.push(degraded(`fencing of the ${role} pair is ${state}, unlike in the blueprint`, `off ${role}`));
+    findings.push(problem("fencing off", { role }, `fencing of the ${role} pair is ${state}, unlike in the blueprint`));
   } else if (status.fencing) findings.push(...findMissingDevices(nodesWith(cluster, role), status));
   if (status.maintenance) {
     const message = `the ${role} pair is in maintenance mode, so Pacemaker takes no action`;
-    findings.push(degraded(message, `maintenance ${role}`));
+    findings.push(problem("fencing maintenance", { role }, message));
   }
   for (const event of status.fenced.filter((one) => !isFencingOver(one, status))) {
-    const kind = event.status === "pending" ? "pending" : "failed";
-    findings.push(degraded(formatFencing(event), `${kind} ${event.target}`));
+    const kind = event.status === "pending" ? "fencing pending" : "fencing failed";
+    findings.push(problem(kind, { node: event.target }, formatFencing(event)));
   }
   return findings;
 }
@@ -144,18 +148,25 @@ const findMissingDevices = (nodes: readonly Node[], { running, online }: PairSta
     .filter((node) => (running[fenceDevice(node)] ?? []).length === 0)
     .filter((node) => nodes.some(({ name }) => name !== node.name && online[name] === true))
     .map((node) =>
-      degraded(`${node.name} cannot be fenced: ${fenceDevice(node)} does not run`, `no device ${node.name}`),
+      problem(
+        "fencing no device",
+        { node: node.name },
+        `${node.name} cannot be fenced: ${fenceDevice(node)} does not run`,
+      ),
     );
 
 /** Lists Pacemaker's failed resources and actions. A failure from which the resource has recovered is only a note. */
 export function findFailedActions(role: PairRole, status: PairStatus): Finding[] {
   return [
-    ...status.broken.map((id) => degraded(`${id} of the ${role} pair is failed or blocked`, `broken ${role} ${id}`)),
+    ...status.broken.map((id) =>
+      problem("resource broken", { role, detail: id }, `${id} of the ${role} pair is failed or blocked`),
+    ),
     ...status.failures.map((failure) =>
-      createFinding(
-        isRecovered(failure, status) ? "note" : "degraded",
+      problem(
+        "action failed",
+        { node: failure.node, detail: `${failure.resource} ${failure.task}` },
         formatFailure(failure),
-        `${failure.resource} ${failure.task} ${failure.node}`,
+        { level: isRecovered(failure, status) ? "note" : "degraded" },
       ),
     ),
   ];

@@ -1,9 +1,14 @@
 import type { Node } from "#core/cluster/cluster.ts";
 import type { Observed } from "#core/cluster/fact.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import { formatSize } from "#core/util/format.ts";
 import type { SiteShare } from "../ops/facts/site-shares.ts";
-import { checkObserved, checkResult, type DetailedCheckResult, type Alert } from "#cluster/observation/alert.ts";
+import {
+  createAlert,
+  checkObserved,
+  checkResult,
+  type DetailedCheckResult,
+  type Alert,
+} from "#cluster/observation/alert.ts";
 
 type QuotaNode = Pick<Node, "name" | "role">;
 
@@ -25,19 +30,22 @@ function checkShare(node: QuotaNode, { site, usedMb, limitMb, inodes }: SiteShar
   if (taken < 0.9) return null;
   const isFull = taken >= 0.99;
   const quota = node.role === "web" ? `quota on the disk of ${node.name}` : "storage quota";
-  return {
-    ...identifyAlert("share", { node: node.name, site }),
-    severity: isFull ? "critical" : "warning",
-    title: isFull
-      ? `${site} has reached its ${quota} and cannot write any more files`
-      : `${site} has nearly reached its ${quota}`,
-    ...(isFull && { headline: `${site} has reached its quota`, visitors: { but: `uploads to ${site} may fail` } }),
-    text: `Other sites are not affected. ${suggestRemedy(node, ofInodes > ofSpace)}`,
-    facts: [
-      ...(limitMb === null ? [] : [["used", `${formatMb(usedMb)} of ${formatMb(limitMb)}`] as const]),
-      ...(inodes === undefined ? [] : [["inodes", `${inodes.used} of ${inodes.limit}`] as const]),
-    ],
-  };
+  return createAlert(
+    "share",
+    { node: node.name, site },
+    {
+      severity: isFull ? "critical" : "warning",
+      title: isFull
+        ? `${site} has reached its ${quota} and cannot write any more files`
+        : `${site} has nearly reached its ${quota}`,
+      ...(isFull && { headline: `${site} has reached its quota`, visitors: { but: `uploads to ${site} may fail` } }),
+      text: `Other sites are not affected. ${suggestRemedy(node, ofInodes > ofSpace)}`,
+      facts: [
+        ...(limitMb === null ? [] : [["used", `${formatMb(usedMb)} of ${formatMb(limitMb)}`] as const]),
+        ...(inodes === undefined ? [] : [["inodes", `${inodes.used} of ${inodes.limit}`] as const]),
+      ],
+    },
+  );
 }
 
 function suggestRemedy({ role }: QuotaNode, lacksInodes: boolean): string {

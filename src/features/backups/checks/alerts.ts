@@ -7,6 +7,8 @@ import type { Severity } from "#core/monitoring/notice.ts";
 import { listGaps } from "../stretches.ts";
 import { summarizeBackups, type BackupState, type JobState } from "./backups.ts";
 import {
+  completeAlert,
+  createAlert,
   mergeDetailedResults,
   notChecked,
   checkResult,
@@ -52,13 +54,17 @@ export const unprotectedAdvice =
 /** Raises one notice if a cluster has sites but no backups. */
 export function checkUnprotected(cluster: string, sites: readonly string[]): DetailedCheckResult {
   if (sites.length === 0) return checkResult();
-  return checkResult({
-    ...identifyAlert("backup", { detail: "none" }),
-    severity: "info",
-    title: "its sites have no backups",
-    text: unprotectedAdvice,
-    next: enableCommand(cluster),
-  });
+  return checkResult(
+    createAlert(
+      "backup none",
+      {},
+      {
+        title: "its sites have no backups",
+        text: unprotectedAdvice,
+        next: enableCommand(cluster),
+      },
+    ),
+  );
 }
 
 export const enableCommand = (cluster: string): SuggestedCommand => ({
@@ -94,7 +100,7 @@ export const checkBackups = (backups: WatchedBackups): DetailedCheckResult =>
 
 function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyof typeof lateMs): DetailedCheckResult {
   const { until, last, silent } = state[kind];
-  const subject = identifyAlert("backup", { detail: kind });
+  const subject = identifyAlert(`backup ${kind}`, {});
   const ageMs = until === null ? null : now - until;
   const reason = last?.problem ?? null;
 
@@ -108,15 +114,14 @@ function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyo
     until === null
       ? "If the cluster is lost, they cannot be restored."
       : `Changes since ${formatDateTime(until)} are not backed up.`;
-  return checkResult({
-    ...subject,
-    severity: ageMs === null || ageMs > neglectedMs ? "warning" : "info",
-    title: until === null ? `there is no backup of the ${kind} yet` : `the backup of the ${kind} is late`,
-    text: reason === null ? risk : `${risk} ${last?.node} reported: ${reason}`,
-    next: statusCommand(cluster),
-    // Machines that were powered off catch up within minutes.
-    confirmations: 2,
-  });
+  return checkResult(
+    completeAlert(subject, {
+      severity: ageMs === null || ageMs > neglectedMs ? "warning" : "info",
+      title: until === null ? `there is no backup of the ${kind} yet` : `the backup of the ${kind} is late`,
+      text: reason === null ? risk : `${risk} ${last?.node} reported: ${reason}`,
+      next: statusCommand(cluster),
+    }),
+  );
 }
 
 /** Summarizes problems, unknowns and what can be restored, in one line without a full stop. */
@@ -143,7 +148,7 @@ const reportUnknownAge = (key: string, kind: string, silent: readonly string[]):
 /** Checks the nightly backup. The log continues from the last one, so for some days a failure only slows restores. */
 function checkCopies({ cluster, state: { copies }, now }: WatchedBackups): DetailedCheckResult {
   const { until, last, silent } = copies;
-  const subject = identifyAlert("backup", { detail: "copies" });
+  const subject = identifyAlert("backup copies", {});
   if (until === null || last === null) return checkResult();
 
   const ageMs = now - until;
@@ -151,38 +156,41 @@ function checkCopies({ cluster, state: { copies }, now }: WatchedBackups): Detai
   if (mayBeUpToDate(copies, now - dayMs)) return reportUnknownAge(subject.key, "databases", silent);
 
   const reason = last.problem === null ? "" : ` ${last.node} reported: ${last.problem}`;
-  return checkResult({
-    ...subject,
-    severity: ageMs > 3 * dayMs ? "warning" : "info",
-    next: statusCommand(cluster),
-    title: "last night's full backup of the databases is missing",
-    text: `Restores start from the full backup of ${formatDateTime(until)} and take longer each day.${reason}`,
-  });
+  return checkResult(
+    completeAlert(subject, {
+      severity: ageMs > 3 * dayMs ? "warning" : "info",
+      next: statusCommand(cluster),
+      title: "last night's full backup of the databases is missing",
+      text: `Restores start from the full backup of ${formatDateTime(until)} and take longer each day.${reason}`,
+    }),
+  );
 }
 
 /** Reports objects that somebody else has deleted from the buckets. */
 function checkDeletions({ cluster, care }: WatchedBackups): Alert | null {
   if (care === null || care.deletions.length === 0) return null;
-  return {
-    ...identifyAlert("backup", { detail: "deletions" }),
-    severity: "critical",
-    title: "someone is deleting backups",
-    text: care.deletions.join(" "),
-    next: { command: `/cluster rekey ${cluster}`, label: "Rotate all keys" },
-    always: true,
-  };
+  return createAlert(
+    "backup deletions",
+    {},
+    {
+      title: "someone is deleting backups",
+      text: care.deletions.join(" "),
+      next: { command: `/cluster rekey ${cluster}`, label: "Rotate all keys" },
+    },
+  );
 }
 
 function checkDamage({ cluster, care }: WatchedBackups): Alert | null {
   if (care === null || care.damage.length === 0) return null;
-  return {
-    ...identifyAlert("backup", { detail: "damage" }),
-    severity: "warning",
-    title: "backups are damaged",
-    text: `${care.damage.join(" ")} /backup settle ${cluster} clears this alert.`,
-    next: testCommand(cluster),
-    always: true,
-  };
+  return createAlert(
+    "backup damage",
+    {},
+    {
+      title: "backups are damaged",
+      text: `${care.damage.join(" ")} /backup settle ${cluster} clears this alert.`,
+      next: testCommand(cluster),
+    },
+  );
 }
 
 /** Describes the gaps that nobody has settled, a sentence each. For its first minutes, the peer's log may still close one. */
@@ -198,13 +206,15 @@ export function describeNewGaps({ state, now, gapsKnownUntil, retentionDays }: W
 function checkGaps(backups: WatchedBackups): Alert | null {
   const gaps = describeNewGaps(backups);
   if (gaps.length === 0) return null;
-  return {
-    ...identifyAlert("backup", { detail: "gap" }),
-    severity: "warning",
-    title: "the backups of the databases have a gap",
-    text: `${gaps.slice(-3).join(" ")} That part of the binary log is damaged or was lost. The full backup after it has all data.`,
-    next: { command: `/backup settle ${backups.cluster}`, label: "Clear the alert" },
-  };
+  return createAlert(
+    "backup gap",
+    {},
+    {
+      title: "the backups of the databases have a gap",
+      text: `${gaps.slice(-3).join(" ")} That part of the binary log is damaged or was lost. The full backup after it has all data.`,
+      next: { command: `/backup settle ${backups.cluster}`, label: "Clear the alert" },
+    },
+  );
 }
 
 /** Checks the bot's own maintenance, without which the object locks expire. */
@@ -215,13 +225,16 @@ function checkMaintenance(backups: WatchedBackups): Alert | null {
   const { cluster, care, now } = backups;
   const renewedAt = care?.locked ?? null;
   const remainingMs = renewedAt === null ? null : lockDays * dayMs - (now - renewedAt * 1000);
-  return {
-    ...identifyAlert("backup", { detail: "care" }),
-    severity: rateLockExpiry(remainingMs),
-    title: "Nonet cannot maintain the backups",
-    text: remainingMs === null ? problem : `${problem} ${describeLockExpiry(remainingMs)}`,
-    next: statusCommand(cluster),
-  };
+  return createAlert(
+    "backup care",
+    {},
+    {
+      severity: rateLockExpiry(remainingMs),
+      title: "Nonet cannot maintain the backups",
+      text: remainingMs === null ? problem : `${problem} ${describeLockExpiry(remainingMs)}`,
+      next: statusCommand(cluster),
+    },
+  );
 }
 
 function findMaintenanceProblem({ care, now, watchedMs }: WatchedBackups): string | null {
@@ -247,13 +260,16 @@ function describeLockExpiry(remainingMs: number): string {
 
 function checkTrials(backups: WatchedBackups): Alert | null {
   const { cluster, state, test, now, watchedMs } = backups;
-  const toAlert = (title: string, text: string): Alert => ({
-    ...identifyAlert("backup", { detail: "test" }),
-    severity: "warning",
-    title,
-    text,
-    next: testCommand(cluster),
-  });
+  const toAlert = (title: string, text: string): Alert =>
+    createAlert(
+      "backup test",
+      {},
+      {
+        title,
+        text,
+        next: testCommand(cluster),
+      },
+    );
 
   const failed = state.sites.filter(({ problem }) => problem !== null);
   if (failed.length > 0) {
@@ -284,13 +300,15 @@ function findLastProof({ state, test, now, watchedMs }: WatchedBackups): number 
 
 function checkSheet({ cluster, sheet, watchedMs, state: { recoveryPoint } }: WatchedBackups): Alert | null {
   if (sheet !== null || watchedMs < dayMs || recoveryPoint === null) return null;
-  return {
-    ...identifyAlert("backup", { detail: "sheet" }),
-    severity: "warning",
-    title: "nobody has confirmed saving the recovery sheet",
-    text: adviseSheet(cluster),
-    next: statusCommand(cluster),
-  };
+  return createAlert(
+    "backup sheet",
+    {},
+    {
+      title: "nobody has confirmed saving the recovery sheet",
+      text: adviseSheet(cluster),
+      next: statusCommand(cluster),
+    },
+  );
 }
 
 /** Explains what the recovery sheet is for, and how to get it. */

@@ -19,7 +19,6 @@ interface BackupWatch {
 /** Checks that the backups are recent enough, and that a restore test has verified them. */
 export const backupCheck = periodicCheck({
   name,
-  keyPrefixes: ["backup"],
   everyMs: 5 * minuteMs,
   readExternal: async (services, { blueprint }) => ({
     records: await readBackupRecords(services, blueprint),

@@ -1,6 +1,6 @@
 import { listSiteRows } from "#cluster/health/consistency/visitors.ts";
 import { observeWithSites } from "#features/hosting/availability/checks/survey-sites.ts";
-import { parseAlertKey, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import { addSubject, hasTrait, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { causeOfLoss, isConsequence } from "#cluster/health/alerts/consequences.ts";
 import { reachableCorosyncPeers } from "#cluster/pair/ops/facts/corosync-peers.ts";
 import { arpReplies } from "#cluster/pair/ops/facts/arp.ts";
@@ -10,7 +10,7 @@ import { observeValue, queryFact, queryByName, connectNode } from "#cluster/obse
 import { isRoleServed } from "#cluster/observation/serving.ts";
 import { roles } from "#core/cluster/blueprint.ts";
 import { checkConsistency } from "#cluster/health/alerts/consistency.ts";
-import { findConcerns } from "#features/hosting/traffic/checks/load.ts";
+import { isConcern } from "#features/hosting/traffic/checks/load.ts";
 import { joinWithAnd } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
 import { nodesWith, peerOf, type Cluster, type Node } from "#core/cluster/cluster.ts";
@@ -137,10 +137,9 @@ async function findOtherProblem(
 ): Promise<string | null> {
   const { cluster } = observation;
   const round = await context.services.monitor.round(cluster.blueprint.name);
-  const alerts = findConcerns([...checkConsistency(observation).alerts, ...(round?.open ?? [])]);
-  const isOverloaded = alerts.some(({ key }) => parseAlertKey(key).kind === "site overloaded");
-  const unexplained = alerts.find(({ key }) => {
-    const alert = parseAlertKey(key);
+  const alerts = [...checkConsistency(observation).alerts, ...(round?.open ?? []).map(addSubject)].filter(isConcern);
+  const isOverloaded = alerts.some(({ kind }) => kind === "site overloaded");
+  const unexplained = alerts.find((alert) => {
     if (addsNode && mayLackNodes(alert, isOverloaded)) return false;
     return lost === undefined || !isConsequence(alert, causeOfLoss(lost), "follows");
   });
@@ -154,9 +153,8 @@ async function findOtherProblem(
 
 /** Whether too few nodes may be the cause of an alert. */
 export function mayLackNodes(alert: AlertSubject, isOverloaded: boolean): boolean {
-  const { kind, role } = alert;
-  if (kind === "site overloaded" || kind === "site errors" || kind === "pages") return true;
-  const lacksMemory = role === "web" && (kind === "memory" || kind === "oom");
+  if (hasTrait(alert, "signOfOverload")) return true;
+  const lacksMemory = alert.role === "web" && hasTrait(alert, "lacksMemory");
   return isOverloaded && (lacksMemory || isConsequence(alert, { kind: "site overloaded" }));
 }
 

@@ -1,9 +1,10 @@
+import { addSubject } from "#core/monitoring/alert-kinds.ts";
 import { describeDrain, listDrained } from "#cluster/health/drained-nodes.ts";
 import type { Cluster } from "#core/cluster/cluster.ts";
 import type { CheckRound } from "#core/monitoring/monitoring.ts";
 import { formatDuration } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
-import { findConcerns } from "#features/hosting/traffic/checks/load.ts";
+import { isConcern } from "#features/hosting/traffic/checks/load.ts";
 import type { ReturnDelay } from "../records.ts";
 
 /** A server whose time is over leaves when it was not needed for this long. */
@@ -22,7 +23,7 @@ export function findReasonToKeep(
     return { code: "in_doubt", why: "an earlier scaling is not finished" };
   if (node !== last) return { code: "not_last", why: `${last} was added later, and has to leave first` };
 
-  const [concern] = findConcerns(round?.open ?? []);
+  const concern = round?.open.map(addSubject).find(isConcern);
   if (concern !== undefined) return { code: "unwell", why: `${name} is not healthy (${concern.title})` };
   const drained = listDrained(cluster).find(({ role }) => role === "web");
   if (drained !== undefined) return { code: "unwell", why: describeDrain(drained) };

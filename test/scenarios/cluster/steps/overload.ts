@@ -5,9 +5,9 @@ import { usualSites } from "#test/harness/lab/in-use/sites.ts";
 import { measureWait } from "#test/harness/poll-until.ts";
 import { countStatuses, sendLoadDuring, sendLoadFor, type Answer } from "#test/harness/serving/load.ts";
 import { uplink } from "#packages/lab/src/network.ts";
-import { parseAlertKey } from "#core/monitoring/alert-kinds.ts";
+import { addSubject, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
 import { ownFiles } from "#features/hosting/sites/ops/site-folders.ts";
-import { findConcerns } from "#features/hosting/traffic/checks/load.ts";
+import { isConcern } from "#features/hosting/traffic/checks/load.ts";
 import { mayLackNodes } from "#features/nights/checks/proofs.ts";
 import { listOpenAlerts, type OpenAlert } from "./alerts.ts";
 import { watchPairs } from "./faults.ts";
@@ -39,7 +39,10 @@ export async function sendRush(lab: LabInUse, seconds = 30) {
   const ofCapacity = countServed(answers) / (answers.length / 5);
   // The others have left.
   const hasNoErrors = answers.every(({ status }) => status === 200 || status === 0);
-  const mayGrowAtNight = findConcerns(alerts).every(({ key }) => mayLackNodes(parseAlertKey(key), true));
+  const mayGrowAtNight = alerts
+    .map(addSubject)
+    .filter(isConcern)
+    .every((alert) => mayLackNodes(alert, true));
   const hasNoRoleMoved = await arePairsUnchanged();
   return {
     hasNoRoleMoved,

@@ -2,7 +2,8 @@ import { onNode } from "#test/harness/lab/on-nodes.ts";
 import type { Node } from "#core/cluster/cluster.ts";
 import { dayMs, minuteMs } from "#core/util/time-units.ts";
 import { type NightLog, type UnattendedRun, nightLog, emptyNightLog } from "#features/nights/records.ts";
-import { findConcerns } from "#features/hosting/traffic/checks/load.ts";
+import { addSubject } from "#core/monitoring/alert-kinds.ts";
+import { isConcern } from "#features/hosting/traffic/checks/load.ts";
 import type { MovedClock } from "./moved-clock.ts";
 import { type TrialLab, report } from "#test/harness/lab/open-lab.ts";
 import { measureWait } from "#test/harness/poll-until.ts";
@@ -18,7 +19,11 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   // By day, the report of the last night takes its notes.
   await clock.pass(dayMs + until(12));
   await clock.pass(until(hour));
-  const listConcerns = async () => findConcerns((await monitor.round("demo"))?.open ?? []).map(({ title }) => title);
+  const listConcerns = async () =>
+    ((await monitor.round("demo"))?.open ?? [])
+      .map(addSubject)
+      .filter(isConcern)
+      .map(({ title }) => title);
   if ((await measureWait(300, async () => (await listConcerns()).length === 0)) === null)
     report(`still wrong: ${(await listConcerns()).join("; ")}`);
   const begun = clock.now();

@@ -4,9 +4,5 @@ import { Finding } from "#cluster/observation/finding.ts";
 it("reads a finding that an earlier version stored", () => {
   const message = "db1: port 22 is open";
   expect(Finding.parse({ level: "degraded", says: message })).toEqual({ level: "degraded", message });
-  expect(Finding.parse({ level: "degraded", message, about: "22" })).toEqual({
-    level: "degraded",
-    message,
-    about: "22",
-  });
+  expect(Finding.parse({ level: "degraded", message, about: "22" })).toEqual({ level: "degraded", message });
 });

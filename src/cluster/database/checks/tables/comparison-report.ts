@@ -13,7 +13,7 @@ export const nameTables = (tables: readonly ComparedTable[]): string => nameSome
 export const findDifferences = (different: readonly ComparedTable[] = []): Finding[] =>
   different.length === 0
     ? []
-    : [createFinding("degraded", `tables differ between the databases: ${nameTables(different)}`, "tables")];
+    : [createFinding("degraded", `tables differ between the databases: ${nameTables(different)}`)];
 
 /** Turns the result of a table comparison into findings, the most severe first. */
 export function listComparisonFindings(comparison: TableComparison, now: number): Finding[] {

@@ -7,7 +7,7 @@ import {
   writableDatabases,
   type NodeObservation,
 } from "#cluster/observation/observation.ts";
-import { createFinding, degraded, type Finding } from "#cluster/observation/finding.ts";
+import { problem, createFinding, type Finding } from "#cluster/observation/finding.ts";
 import { currentHolder } from "../readiness.ts";
 import {
   awaitsShutdown,
@@ -36,8 +36,8 @@ export function findSyncProblems(cluster: string, role: DataRole, observations: 
   return [
     ...observations.flatMap((own) => checkCopy(role, own, observations)),
     ...findRecordProblems(role, observations),
-    ...observations.flatMap(({ node }) => checkFencing(findCurrentRecord(states), node.name)),
-    ...observations.flatMap((own) => checkGuard(cluster, own)),
+    ...observations.flatMap(({ node }) => checkFencing(role, findCurrentRecord(states), node.name)),
+    ...observations.flatMap((own) => checkGuard(cluster, role, own)),
     ...missingObservations(reachable.length > 0 ? reachable : observations, ({ sync }) => sync),
   ];
 }
@@ -52,11 +52,13 @@ export function findRecordProblems(role: DataRole, observations: readonly SyncOb
     return `${node.name}: ${toSingleLine(report.error ?? "no answer yet")}`;
   });
   if (error !== undefined) {
-    return [{ ...degraded(`the ${role} pair cannot read its sync record on admin1`, "record"), reason: error }];
+    return [
+      problem("sync record", { role }, `the ${role} pair cannot read its sync record on admin1`, { reason: error }),
+    ];
   }
   const record = findCurrentRecord(observations.map(({ sync }) => sync));
   if (record === undefined || !observations.every(({ node }) => isAhead(record, node.name))) return [];
-  return [degraded(`the sync record does not say which ${role} node has all writes`, "undecided")];
+  return [problem("sync undecided", { role }, `the sync record does not say which ${role} node has all writes`)];
 }
 
 /**
@@ -72,15 +74,21 @@ function checkCopy(role: DataRole, own: SyncObservation, both: readonly SyncObse
   const isIdle = hasNoActiveNode(both);
   if (isAhead(record, name)) {
     const isWaiting = isIdle && isAhead(record, peer) && own.failure === null && other.failure !== null;
-    return isWaiting ? [degraded(`${name} waits for ${peer}, which may have the only good copy`, `waits ${peer}`)] : [];
+    return isWaiting
+      ? [problem("sync waits", { role, node: peer }, `${name} waits for ${peer}, which may have the only good copy`)]
+      : [];
   }
 
   const isIncomplete = needsPeer(own.sync, name, peer) && findReport(other.sync)?.complete !== false;
   if (!isAhead(record, peer) && !isIncomplete) return [];
   const detail = isAhead(record, peer) ? ` ${formatSince(record?.ahead[peer])}` : `, until ${name} has caught up`;
-  const copy = degraded(`only one good copy of ${contents[role]}: on ${peer}${detail}`, `copy ${name}`);
+  const copy = problem(
+    "sync copy",
+    { role, node: name },
+    `only one good copy of ${contents[role]}: on ${peer}${detail}`,
+  );
   if (!isIdle || own.failure !== null) return [copy];
-  return [degraded(`${name} waits for ${peer}, which has the only good copy`, `waits ${peer}`), copy];
+  return [problem("sync waits", { role, node: peer }, `${name} waits for ${peer}, which has the only good copy`), copy];
 }
 
 /**
@@ -93,15 +101,18 @@ function hasNoActiveNode(observations: readonly SyncObservation[]): boolean {
   return views.length > 0 && views.every((status) => status.online[currentHolder(status) ?? ""] !== true);
 }
 
-function checkFencing(record: SyncRecord | undefined, name: string): Finding[] {
-  const about = `fenced ${name}`;
-  if (awaitsShutdown(record, name)) return [degraded(`${name} is fenced, and Linode has yet to power it off`, about)];
-  return record?.fenced === name ? [degraded(`${name} is fenced until it has restarted`, about)] : [];
+function checkFencing(role: DataRole, record: SyncRecord | undefined, name: string): Finding[] {
+  if (awaitsShutdown(record, name))
+    return [problem("sync fenced", { role, node: name }, `${name} is fenced, and Linode has yet to power it off`)];
+  return record?.fenced === name
+    ? [problem("sync fenced", { role, node: name }, `${name} is fenced until it has restarted`)]
+    : [];
 }
 
-function checkGuard(cluster: string, { node, sync }: SyncObservation): Finding[] {
+function checkGuard(cluster: string, role: DataRole, { node, sync }: SyncObservation): Finding[] {
   const state = valueIfKnown(sync);
-  if (state === "stopped") return [degraded(`${syncGuardUnit} does not run on ${node.name}`, `guard ${node.name}`)];
+  if (state === "stopped")
+    return [problem("sync guard", { role, node: node.name }, `${syncGuardUnit} does not run on ${node.name}`)];
   if (state !== "absent") return [];
   return [createFinding("note", `/cluster build ${cluster} adds the protection against lost writes in a takeover`)];
 }

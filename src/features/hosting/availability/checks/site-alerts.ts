@@ -1,4 +1,4 @@
-import type { Alert, CheckResult } from "#cluster/observation/alert.ts";
+import { createAlert, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
 import { describeFailingSites, describeOverloadShare, describeSymptoms } from "#cluster/health/consistency/visitors.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
@@ -71,49 +71,59 @@ const hasOwnErrors = ({ state, errors, overload, servers }: SiteHealth): boolean
 /** From this share of visitors that are turned away, an overload pages people as an outage does. */
 const criticalShare = 0.5;
 
-const reportOverload = (cluster: string, health: SiteHealth): Alert => ({
-  ...identifyAlert("site overloaded", { site: health.site }),
-  severity: (health.overload?.share ?? 0) >= criticalShare ? "critical" : "warning",
-  title: `${describeFailingSites([health])}: ${describeOverloadShare(health)}`,
-  text: `It serves as many as it can. The others give up, or get status 503 after a minute.${describeFurtherErrors(health)}`,
-  next: { command: `/site logs ${cluster} ${health.site} slow`, label: "What is slow?" },
-  confirmations: 2,
-});
+const reportOverload = (cluster: string, health: SiteHealth): Alert =>
+  createAlert(
+    "site overloaded",
+    { site: health.site },
+    {
+      severity: (health.overload?.share ?? 0) >= criticalShare ? "critical" : "warning",
+      title: `${describeFailingSites([health])}: ${describeOverloadShare(health)}`,
+      text: `It serves as many as it can. The others give up, or get status 503 after a minute.${describeFurtherErrors(health)}`,
+      next: { command: `/site logs ${cluster} ${health.site} slow`, label: "What is slow?" },
+    },
+  );
 
 const describeFurtherErrors = ({ errors }: SiteHealth): string =>
   errors === null ? "" : ` ${errors.path} also keeps failing, with status ${errors.status}.`;
 
 /** Needs no second round: the survey has asked again. */
-const reportDown = (cluster: string, health: SiteHealth): Alert => ({
-  ...identifyAlert("site down", { site: health.site }),
-  severity: "critical",
-  title: describeFailingSites([health]),
-  text: `Its health check fails at the public address (${describeSymptoms(health)}).`,
-  next:
-    health.site === statusPageName
-      ? { command: `/inspect all ${cluster}`, label: "Inspect all" }
-      : { command: `/site status ${cluster} ${health.site}`, label: `Check ${health.site}` },
-});
+const reportDown = (cluster: string, health: SiteHealth): Alert =>
+  createAlert(
+    "site down",
+    { site: health.site },
+    {
+      title: describeFailingSites([health]),
+      text: `Its health check fails at the public address (${describeSymptoms(health)}).`,
+      next:
+        health.site === statusPageName
+          ? { command: `/inspect all ${cluster}`, label: "Inspect all" }
+          : { command: `/site status ${cluster} ${health.site}`, label: `Check ${health.site}` },
+    },
+  );
 
-const reportErrors = (cluster: string, health: SiteHealth): Alert => ({
-  ...identifyAlert("site errors", { site: health.site }),
-  severity: "warning",
-  title: describeFailingSites([{ ...health, state: "errors" }]),
-  text: `Visitors keep getting errors (${describeSymptoms(health)}).`,
-  next: { command: `/site logs ${cluster} ${health.site} errors`, label: "Show the errors" },
-  confirmations: 2,
-});
+const reportErrors = (cluster: string, health: SiteHealth): Alert =>
+  createAlert(
+    "site errors",
+    { site: health.site },
+    {
+      title: describeFailingSites([{ ...health, state: "errors" }]),
+      text: `Visitors keep getting errors (${describeSymptoms(health)}).`,
+      next: { command: `/site logs ${cluster} ${health.site} errors`, label: "Show the errors" },
+    },
+  );
 
 type ServerFailure = SiteHealth["servers"][number] & Pick<SiteHealth, "site">;
 
-const reportServer = (cluster: string, node: string, failures: readonly ServerFailure[]): Alert => ({
-  ...identifyAlert("pages", { node, ...(failures.length === 1 && failures[0] && { site: failures[0].site }) }),
-  severity: "warning",
-  title: `${node} fails to serve ${nameSites(failures)}`,
-  text: explainServer(failures),
-  next: { command: `/node drain ${cluster} ${node} failing pages`, label: `Drain ${node}` },
-  confirmations: 2,
-});
+const reportServer = (cluster: string, node: string, failures: readonly ServerFailure[]): Alert =>
+  createAlert(
+    "pages",
+    { node, ...(failures.length === 1 && failures[0] && { site: failures[0].site }) },
+    {
+      title: `${node} fails to serve ${nameSites(failures)}`,
+      text: explainServer(failures),
+      next: { command: `/node drain ${cluster} ${node} failing pages`, label: `Drain ${node}` },
+    },
+  );
 
 function explainServer(failures: readonly ServerFailure[]): string {
   const ejected = failures.filter(({ ejectedAt }) => ejectedAt !== undefined);

@@ -1,5 +1,4 @@
-import type { Alert } from "#cluster/observation/alert.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
+import { createAlert, type Alert } from "#cluster/observation/alert.ts";
 import type { Blueprint } from "#core/cluster/blueprint.ts";
 import { listServedSites, type ServedSite } from "#core/settings/served-site.ts";
 import { formatUtcTime, pluralize } from "#core/util/format.ts";
@@ -51,14 +50,16 @@ function checkSiteMail(cluster: string, site: ServedSite, queues: readonly MailQ
   const toCommand = (verb: string) => `/mail ${verb} ${cluster} ${site.name}`;
   const alerts: Alert[] = [];
   const raise = (state: MailState, details: Pick<Alert, "title" | "text" | "more">) =>
-    alerts.push({
-      ...identifyAlert("mail", { site: site.key, detail: state }),
-      severity: "warning",
-      // No run explains undelivered mail.
-      always: true,
-      next: { command: toCommand("list"), label: "Show the mails" },
-      ...details,
-    });
+    alerts.push(
+      createAlert(
+        "mail",
+        { site: site.key, detail: state },
+        {
+          next: { command: toCommand("list"), label: "Show the mails" },
+          ...details,
+        },
+      ),
+    );
 
   const waiting = findBacklog(queues, site, "waiting");
   if (waiting !== null && now - waiting.since >= graceMs) {

@@ -1,6 +1,6 @@
 import type { PlanContext } from "#core/run/playbook.ts";
 import type { Services } from "#core/run/services.ts";
-import { type LoadState, findConcerns, checkLoad, longestGapMs } from "#features/hosting/traffic/checks/load.ts";
+import { type LoadState, isConcern, checkLoad, longestGapMs } from "#features/hosting/traffic/checks/load.ts";
 import { nodeLoad } from "#cluster/machine/ops/facts/load.ts";
 import { checkMail } from "#features/hosting/mail/checks/alerts.ts";
 import { type PublicCertificate, assignCertificates } from "#core/cluster/site-certificates.ts";
@@ -10,7 +10,7 @@ import { type CheckReading, periodicCheck, type CheckStates } from "#cluster/obs
 import { type Fact, type Observed, valueIfKnown } from "#core/cluster/fact.ts";
 import { mailQueue } from "#features/hosting/mail/ops/mail.ts";
 import { servedReleases } from "../ops/facts/site-releases.ts";
-import { parseAlertKey } from "#core/monitoring/alert-kinds.ts";
+import { addSubject, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
 import type { SiteHealth } from "#core/monitoring/site-health.ts";
 import { siteTraffic, type Traffic } from "#features/hosting/traffic/ops/facts/site-logs.ts";
 import { minuteMs } from "#core/util/time-units.ts";
@@ -78,7 +78,6 @@ type ReadBookedEnd = (services: Services, cluster: string) => Promise<number | n
 export const createSitesCheck = (readBookedEnd: ReadBookedEnd) =>
   periodicCheck({
     name: checkName,
-    keyPrefixes: ["mail", "load"],
     everyMs: minuteMs,
     longestGapMs,
     readExternal: (services, cluster, context) => readExternalInputs({ ...context, services }, cluster, readBookedEnd),
@@ -148,7 +147,7 @@ async function readExternalInputs(
     : null;
   return {
     certificates,
-    hasProblem: findConcerns(round?.open ?? []).length > 0,
+    hasProblem: (round?.open ?? []).map(addSubject).some(isConcern),
     turnsVisitorsAway,
     sitesInFile: blueprint.sites.map(({ name }) => name).filter((site) => isManagedInFile(configured, site)),
     siteHealth: round?.siteHealth ?? [],

@@ -1,5 +1,4 @@
-import type { Alert } from "#cluster/observation/alert.ts";
-import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
+import { createAlert, type Alert } from "#cluster/observation/alert.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { listServedSites, type ServedSite } from "#core/settings/served-site.ts";
 import { formatFactor } from "#features/hosting/capacity/resources.ts";
@@ -48,15 +47,17 @@ export function describeOverload(
   const effect = reading.turnsVisitorsAway
     ? "Visitors give up, or get status 503 after a minute"
     : "Visitors wait, or will soon";
-  const alert: Alert = {
-    ...identifyAlert("load", {}),
-    severity: "warning",
-    title,
-    text: `${effect}. ${text} /cluster capacity ${blueprint.name} has the figures.${cache === null ? "" : ` ${cache.text}`}`,
-    cause: `${heavy === null ? title : "one client"}, ${blueprint.nodes.web.count} web servers`,
-    next,
-    more,
-  };
+  const alert: Alert = createAlert(
+    "load",
+    {},
+    {
+      title,
+      text: `${effect}. ${text} /cluster capacity ${blueprint.name} has the figures.${cache === null ? "" : ` ${cache.text}`}`,
+      cause: `${heavy === null ? title : "one client"}, ${blueprint.nodes.web.count} web servers`,
+      next,
+      more,
+    },
+  );
   return { alert, needsServer };
 }
 

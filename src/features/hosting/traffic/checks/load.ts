@@ -1,5 +1,5 @@
 import type { Alert } from "#cluster/observation/alert.ts";
-import { parseAlertKey, type AlertKind } from "#core/monitoring/alert-kinds.ts";
+import { hasTrait } from "#core/monitoring/alert-kinds.ts";
 import { nodesWith } from "#core/cluster/cluster.ts";
 import type { LoadSummary } from "#core/monitoring/monitoring.ts";
 import { minuteMs } from "#core/util/time-units.ts";
@@ -97,28 +97,6 @@ function isServedWell({ minutes, turnedAway }: Traffic): boolean {
   return turnedAway === 0 && errors * 20 <= requests && isFast;
 }
 
-/** Alerts about what will be due some day, or has nothing to do with the health of nodes, or comes with overload. */
-const unrelated = new Set<AlertKind>([
-  "updates",
-  "restart",
-  "backup",
-  "token",
-  "certificate",
-  "shared certificate",
-  "site certificate",
-  "mail",
-  "share",
-  "moved",
-  "load",
-  "unchecked",
-  "comparison differs",
-  "comparison incomplete",
-]);
-
-/** The alerts that keep Nonet from acting unattended. */
-export function findConcerns<A extends Pick<Alert, "key" | "severity">>(alerts: readonly A[]): A[] {
-  return alerts.filter(({ key, severity }) => {
-    const { kind } = parseAlertKey(key);
-    return kind === "maintenance" || kind === "maintenance pair" || (severity !== "info" && !unrelated.has(kind));
-  });
-}
+/** Whether an alert keeps Nonet from acting unattended. */
+export const isConcern = (alert: Pick<Alert, "kind" | "severity">): boolean =>
+  hasTrait(alert, "forbidsUnattended") || (alert.severity !== "info" && !hasTrait(alert, "allowsUnattended"));

@@ -93,7 +93,7 @@ describe("errant transactions", () => {
       db2: (state) => ({ ...state, written: "1-1-7" }),
     });
     expect(judge(more, toReplicationSnapshot(clean, "db1", undefined))).toEqual([
-      { level: "note", about: "missing db2", message: "db2 lacks 2 transactions of db1: 1-1-8 to 1-1-9" },
+      { level: "note", isImpact: true, message: "db2 lacks 2 transactions of db1: 1-1-8 to 1-1-9" },
     ]);
   });
 });
@@ -137,7 +137,11 @@ it("what is not known is unknown, and a server that does not answer is told", ()
   const silent = observed(looks("healthy"), "db2", notObserved("it cannot be reached"));
   expect(judge(silent)).toEqual([{ level: "unknown", message: "db2: it cannot be reached", nodes: ["db2"] }]);
   expect(judge(observed(looks("healthy"), "db2", { known: true, value: null }))).toEqual([
-    { level: "degraded", message: "MariaDB does not answer on db2", about: "server db2" },
+    {
+      level: "degraded",
+      message: "MariaDB does not answer on db2",
+      subject: expect.objectContaining({ key: "database server db2" }),
+    },
   ]);
 });
 

@@ -4,17 +4,11 @@ import { updateAlerts } from "#cluster/health/alerts/alert-state.ts";
 import type { Alert } from "#cluster/observation/alert.ts";
 import { findRootCause } from "#cluster/health/alerts/incidents.ts";
 import { findLateReports, listRecentCauses } from "#cluster/health/alerts/late-reports.ts";
-import { identifyAlert, listKinds, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
+import { parseAlertKey } from "#core/monitoring/alert-kinds.ts";
 import { applyTransitions, type IncidentState } from "#monitor/incident-state.ts";
 
 const cluster = aCluster();
 const toAlert = (key: string): Alert => ({ ...parseAlertKey(key), severity: "warning", title: key, text: "" });
-
-it("the key of each kind is read as that kind", () => {
-  const kinds = (["role", "symptom", "visitors", "finding"] as const).flatMap(listKinds);
-  const parts = { role: "db", node: "db1", site: "shop", detail: "two words" } as const;
-  expect(kinds.map((kind) => parseAlertKey(identifyAlert(kind, parts).key).kind)).toEqual(kinds);
-});
 
 it.each([
   [10, "site shop down, site blog down, node db1 gone, moved db", "node db1 gone"],

@@ -7,8 +7,8 @@ const failed = { target: "nfs2", action: "reboot", status: "failed", at: "2026-1
 
 test.each([
   ["is over after a later success", "nfs2", "12:19:48", []],
-  ["counts after an earlier success", "nfs2", "12:11:11", ["failed nfs2"]],
-  ["counts after a success against the other node", "nfs1", "12:19:48", ["failed nfs2"]],
+  ["counts after an earlier success", "nfs2", "12:11:11", ["fencing failed nfs2"]],
+  ["counts after a success against the other node", "nfs1", "12:19:48", ["fencing failed nfs2"]],
 ])("a failed fencing %s", (_name, target, time, problems) => {
   const status: PairStatus = {
     quorate: true,
@@ -22,7 +22,7 @@ test.each([
     maintenance: false,
     fenced: [{ target, action: "reboot", status: "success", at: `2026-12-28 ${time}.145245Z` }, failed],
   };
-  expect(findFencingProblems(aCluster(), "nfs", status).map(({ about }) => about)).toEqual(problems);
+  expect(findFencingProblems(aCluster(), "nfs", status).map(({ subject }) => subject?.key)).toEqual(problems);
 });
 
 test.each([

@@ -1,0 +1,73 @@
+import type { AlertDefinition } from "./definition.ts";
+
+/** Nagios, and monitoring itself. */
+export const monitoringAlerts = {
+  "nagios host": {
+    key: "nagios {node}",
+    scope: "symptom",
+    foundBy: "nagios",
+    severity: "warning",
+    headline: "Nagios cannot reach {node}",
+    advice: "Found by Nagios. An acknowledgement or a downtime there silences it here, too.",
+    allClear: "Nagios' alert on {node} is over",
+    outcome: "The check passes again, unless somebody has silenced it in Nagios.",
+    repair: { command: "/inspect nagios {cluster}", label: "Inspect Nagios" },
+    precedence: 99,
+    traits: ["fromNagios", "reportedLate"],
+  },
+  "nagios service": {
+    key: "nagios {node} {detail}",
+    scope: "symptom",
+    foundBy: "nagios",
+    severity: "warning",
+    headline: "a Nagios check of {node} fails",
+    advice: "Found by Nagios. An acknowledgement or a downtime there silences it here, too.",
+    allClear: "Nagios' alert on {node} is over",
+    outcome: "The check passes again, unless somebody has silenced it in Nagios.",
+    repair: { command: "/inspect nagios {cluster}", label: "Inspect Nagios" },
+    precedence: 99,
+    traits: ["fromNagios", "reportedLate"],
+  },
+  "nagios down": {
+    key: "monitoring",
+    scope: "symptom",
+    role: "admin",
+    foundBy: "nagios",
+    severity: "warning",
+    confirmations: 2,
+    headline: "Nagios has stopped checking",
+    advice: "Problems that only Nagios checks are not reported. Check “systemctl status nagios4” on admin1.",
+    allClear: "Nagios checks again",
+    visitors: "none",
+    repair: { command: "/inspect nagios {cluster}", label: "Inspect Nagios" },
+  },
+  "nagios unmonitored": {
+    key: "monitoring {node}",
+    scope: "finding",
+    foundBy: "nagios",
+    severity: "warning",
+    headline: "Nagios does not monitor {node}",
+    advice: "/cluster build restores its configuration.",
+    allClear: "Nagios monitors {node} again",
+    visitors: "none",
+    repair: { trouble: "different" },
+  },
+  unchecked: {
+    key: "unchecked",
+    scope: "finding",
+    severity: "warning",
+    headline: "some checks of Nonet keep failing",
+    advice:
+      "A fault there would go unnoticed. If the check timed out, look for an overloaded node or a program that hangs.",
+    allClear: "all checks work again",
+    traits: ["allowsUnattended"],
+  },
+  /** A stored key that this version does not know. */
+  other: {
+    key: "{detail}",
+    scope: "finding",
+    severity: "warning",
+    headline: "monitoring has found a problem",
+    allClear: "the problem is over",
+  },
+} as const satisfies Record<string, AlertDefinition>;
