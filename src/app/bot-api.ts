@@ -14,6 +14,7 @@ import { answerMistake } from "./mistakes.ts";
 import { getLastStatus, getOverview, getRun, getSiteOverview } from "./overview.ts";
 import { createRequestAudit, type ApiRequest } from "./request-audit.ts";
 import { resultOf } from "#core/cards/run-result.ts";
+import { searchAudit } from "./search-audit.ts";
 import { changeSite, getSite } from "./site-settings.ts";
 import { submitForm, submitText } from "./submit.ts";
 import { identifyAgent } from "./agents.ts";
@@ -70,6 +71,8 @@ export function createBotApi(options: BotApiOptions): BotApi {
     },
     changeSite: (ref, change, caller) =>
       handle(createRequest(caller, null, "Settings"), (request) => changeSite(context, ref, change, request)),
+    searchAudit: (query, caller) =>
+      handle(createRequest(caller, null, "Audit log"), (request) => searchAudit(context, query, request)),
     findCard: (runId, channelRef) => engine.placements.messageOf(runId, channelRef),
     renewCard: (runId, channelRef) => engine.placements.renew(runId, channelRef),
     watch: (onChange) => engine.subscribe(null, onChange),

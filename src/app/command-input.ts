@@ -38,13 +38,16 @@ async function parseOptions(context: BotApiContext, typed: TypedCommand) {
 /** Adds the start time to suggested corrections, so that their buttons do not run a scheduled command at once. */
 function keepTime<T extends Pick<Result, "next">>(command: Command, result: T, time: string | undefined): T {
   if (time === undefined || result.next === undefined) return result;
+  const next = result.next.map((each) => ({ ...each, command: addStartTime(command, each.command, time) }));
+  return { ...result, next };
+}
+
+/** Adds a start time to a line of this command. Lines of other commands stay as they are. */
+export function addStartTime(command: Command, line: string, time: string | undefined): string {
   const [start, option] = [`/${command.name} `, `at=${JSON.stringify(time)}`];
-  const timed = (line: string) => {
-    if (!line.startsWith(start)) return line;
-    // After a program, it would be one of its words.
-    return findProgramOption(command) === undefined
-      ? `${line} ${option}`
-      : `${start}${option} ${line.slice(start.length)}`;
-  };
-  return { ...result, next: result.next.map((next) => ({ ...next, command: timed(next.command) })) };
+  if (time === undefined || !line.startsWith(start)) return line;
+  // After a program, it would be one of its words.
+  return findProgramOption(command) === undefined
+    ? `${line} ${option}`
+    : `${start}${option} ${line.slice(start.length)}`;
 }

@@ -47,12 +47,13 @@ export function correctOptions(error: unknown, line: string, command: Command, c
 export function answerMistake(error: unknown, caller: Caller): SubmitResult {
   if (!(error instanceof MistakeError) || error.next.length === 0 || caller.via === "console") throw error;
   const { message, table, next } = error;
-  const answer = table === undefined ? { verdict: describeFailure(toFailure(error)) } : { verdict: message, table };
-  return askPrivately("Nothing was started", { ok: false, ...answer, next });
+  const failure = toFailure(error);
+  const answer = table === undefined ? { verdict: describeFailure(failure) } : { verdict: message, table };
+  return { ...askPrivately("Nothing was started", { ok: false, ...answer, next }), failure };
 }
 
 /** Asks only the caller what was meant. A next step would only repeat the commands that the question has, or offer help. */
-export function askPrivately(title: string, result: Result): SubmitResult {
+export function askPrivately(title: string, result: Result): Extract<SubmitResult, { kind: "answer" }> {
   const card = resultCard(title, result);
   const isSaid = result.next?.every(({ command }) => result.verdict.includes(command) || command.startsWith("/help "));
   const nextStep = isSaid === true ? null : card.nextStep;

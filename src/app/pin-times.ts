@@ -1,5 +1,6 @@
 import { findTimePinner } from "#core/command/option.ts";
 import type { Command } from "#core/command/command.ts";
+import { readField } from "#core/util/errors.ts";
 import type { BotApiContext } from "./context.ts";
 import { findZoneOf } from "./start-time.ts";
 
@@ -21,7 +22,7 @@ export async function pinTimes(
     const pinTime = findTimePinner(schema);
     if (typeof text !== "string" || pinTime === undefined) continue;
     const zone = await findZoneOf(context, actor, command.playbook.cluster(input));
-    pinned[name] = pinTime(text, { zone, now: context.services.clock.now(), input });
+    pinned[name] = readField(name, () => pinTime(text, { zone, now: context.services.clock.now(), input }));
   }
   return pinned;
 }

@@ -3,7 +3,7 @@ import type { HostedSite } from "#core/settings/hosted-site.ts";
 import { isManagedInFile } from "#core/cluster/configured-sites.ts";
 import { formatCiCommand } from "#core/command/ci-deploy.ts";
 import { separateBuildCredentials } from "#core/settings/build-credentials.ts";
-import { OpsError } from "#core/util/errors.ts";
+import { OpsError, readField } from "#core/util/errors.ts";
 import { nameSome } from "#core/util/format.ts";
 import { Secret } from "#core/util/secret.ts";
 import { sitePushSecret } from "#core/cluster/secrets.ts";
@@ -16,7 +16,7 @@ import { refuseAgent } from "./agents.ts";
 
 /** See `BotApi.getSite`. */
 export async function getSite(context: BotApiContext, ref: SiteRef, request: ApiRequest): Promise<SiteView> {
-  const { site } = await allowDeploy(context, ref, request, []);
+  const { site } = await allowDeploy(context, ref, request, { settings: [] });
   const { vault } = context.services;
   const settings = await readSettings(context, ref);
   const configured = await context.services.clusters.configured(ref.cluster);
@@ -43,14 +43,13 @@ export async function changeSite(
   { set, remove }: SiteChange,
   request: ApiRequest,
 ): Promise<SiteView> {
-  const line = findOpenQuote(set);
-  if (line !== undefined) throw openQuoteError(`Line ${line}`, openQuoteHint);
-  const added = parseSiteSettings(set);
-  const names = [...added.keys(), ...remove];
-  const { site, actor } = await allowDeploy(context, ref, request, names);
+  const added = readField("set", () => parseTypedSettings(set));
+  const change = { set: [...added.keys()], removed: remove.filter((name) => !added.has(name)) };
+  const names = [...change.set, ...change.removed];
+  const { site, actor } = await allowDeploy(context, ref, request, { settings: names, ...change });
   if (site.settings !== undefined) throw fromFileError(site.name, site.settings);
   // Called for its validation of the credentials.
-  separateBuildCredentials(new Secret(set));
+  readField("set", () => separateBuildCredentials(new Secret(set)));
   await context.requestAudit.record(request);
   const settings = await readSettings(context, ref);
   for (const name of remove) settings.delete(name);
@@ -75,18 +74,24 @@ export async function changeSite(
   return getSite(context, ref, request);
 }
 
-/** Who may deploy a site may see and change what its releases are given. `names` are those of the settings it is about. */
+function parseTypedSettings(text: string): Map<string, string> {
+  const line = findOpenQuote(text);
+  if (line !== undefined) throw openQuoteError(`Line ${line}`, openQuoteHint);
+  return parseSiteSettings(text);
+}
+
+/** Who may deploy a site may see and change what its releases are given. The audit log gets the `names` of settings, never their values. */
 async function allowDeploy(
   { commands, services, allow }: BotApiContext,
   { cluster, site: name }: SiteRef,
   request: ApiRequest,
-  names: readonly string[],
+  names: Readonly<Record<string, readonly string[]>>,
 ): Promise<{ readonly site: HostedSite; readonly actor: string }> {
   request.audited = {
     kind: "call",
     cluster,
     understood: true,
-    data: { command: "site settings", input: { cluster, site: name, settings: names } },
+    data: { command: "site settings", input: { cluster, site: name, ...names } },
   };
   refuseAgent(request.caller, "Access to the settings of a site");
   const actor = allow(request.caller, {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { clustersOf } from "#auth/evaluate.ts";
 import type { FormValues, SubmitResult } from "#core/command/bot-api.ts";
 import { findNamed } from "#core/command/built-in-names.ts";
@@ -15,7 +16,7 @@ import type { StartTime } from "#core/run/run-events.ts";
 import { attempt } from "#core/util/attempt.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
 import { createCommandContext, startRun } from "./command-context.ts";
-import { readCommandInput } from "./command-input.ts";
+import { addStartTime, readCommandInput } from "./command-input.ts";
 import type { BotApiContext } from "./context.ts";
 import { checkInput } from "./input-check.ts";
 import type { TypedCommand } from "./known-names.ts";
@@ -96,8 +97,11 @@ async function useCommand(
   const pinned = await pinTimes(context, call.command, input, call.actor);
   const outcome = await carryOut(context, { ...call, input: pinned }, startTime, request);
 
-  if (outcome.kind === "run") return showRun(context, typed, outcome, call);
-  return renderAnswer(context, typed, outcome, call.actor);
+  if (outcome.kind !== "run") return renderAnswer(context, typed, outcome, call.actor);
+  const shown = await showRun(context, typed, outcome, call);
+  if (shown.kind !== "run" || isDeepStrictEqual(given, input)) return shown;
+  const values = Object.fromEntries(Object.entries(input).map(([name, value]) => [name, String(value)]));
+  return { ...shown, lineWithoutSecrets: addStartTime(call.command, formatCommand(call.command, values), time) };
 }
 
 /** Checks the caller's rights for this input. The audit record is prepared first, so that a refusal has the input too. */

@@ -72,18 +72,23 @@ export function viewAudit(context: BotApiContext, caller: Caller): Audit {
       actor: "",
     });
   };
+  const restrict = async (records: readonly AuditRecord[]): Promise<AuditRecord[]> => {
+    const byRun = new Map<string, Promise<boolean>>();
+    const visible: AuditRecord[] = [];
+    for (const record of records) {
+      const { run, command, input } = AuditSubject.safeParse(record.data).data ?? {};
+      const isCallHidden = command !== undefined && input !== undefined && !maySeeCall(command, input, record);
+      const isRunHidden = run !== undefined && !(await byRun.getOrInsertComputed(run, maySeeRun));
+      visible.push(isCallHidden || isRunHidden ? restrictAuditRecord(record) : record);
+    }
+    return visible;
+  };
   return {
     ...engine.audit,
-    records: async (since, limit) => {
-      const byRun = new Map<string, Promise<boolean>>();
-      const visible: AuditRecord[] = [];
-      for (const record of await engine.audit.records(since, limit)) {
-        const { run, command, input } = AuditSubject.safeParse(record.data).data ?? {};
-        const isCallHidden = command !== undefined && input !== undefined && !maySeeCall(command, input, record);
-        const isRunHidden = run !== undefined && !(await byRun.getOrInsertComputed(run, maySeeRun));
-        visible.push(isCallHidden || isRunHidden ? restrictAuditRecord(record) : record);
-      }
-      return visible;
+    records: async (since, limit) => restrict(await engine.audit.records(since, limit)),
+    search: async (query) => {
+      const page = await engine.audit.search(query);
+      return { ...page, records: await restrict(page.records) };
     },
   };
 }

@@ -1,6 +1,7 @@
 import type { Audit } from "#core/run/audit.ts";
 import { ChannelClosedError, type Notifier } from "#core/run/notifier.ts";
 import { openAuditChain } from "./journal/audit-chain.ts";
+import { searchRecords } from "./journal/audit-search.ts";
 import { scheduleDaily, runDailyTasks } from "./journal/retention.ts";
 import { releaseCalls } from "./notices/calls.ts";
 import { noFallback, reportClosed, reportOpen, type Fallback } from "./notices/closed-channels.ts";
@@ -62,9 +63,10 @@ export async function openRecords(
       throw error;
     }
   };
+  const audit: Audit = { ...openAuditChain(store), record, search: (query) => searchRecords(store, query) };
   return {
     journal,
-    audit: { ...openAuditChain(store), record },
+    audit,
     outbox,
     close: async () => {
       await stopDaily();

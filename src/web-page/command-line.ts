@@ -3,22 +3,32 @@ import type { Completion } from "../core/command/web-protocol.ts";
 import { fetchJson } from "./api.ts";
 import { buttons } from "./buttons.ts";
 import { cardView, stateMark } from "./card-view.ts";
-import { submit } from "./actions.ts";
+import { requireSuccess, showAnswer, submitLine, type Answer } from "./actions.ts";
+import type { Draft } from "./drafts.ts";
+import { getForm, setText } from "./form.ts";
+import { onSubmit } from "./form-view.ts";
 import { requestRender, model } from "./model.ts";
 
 const none: Completion = { from: 0, items: [] };
 /** The current suggestions, and the index of the selected one; -1 for none. */
 let completion = none;
 let selected = -1;
-let busy = false;
 /** Number of the last request; responses to earlier ones are ignored. */
 let requestNumber = 0;
+
+const form = getForm("command-line");
+const readLine = (): string => form.typed["text"]?.text ?? "";
+/** The answer that explains why the line was refused. It may offer corrections as buttons. */
+let refusal: Answer["card"] | null = null;
 
 /** The command line, and the answer to the last command. */
 export function commandLine(): TemplateResult {
   const isOpen = completion.items.length > 0;
-  return html`<section class="command" aria-label="Command line">
-    <form @submit=${run} autocomplete="off">
+  const problem = refusal === null ? form.problem : null;
+  const isExplainedByAnswer = refusal !== null && refusal === model.answer;
+  const explanation = isExplainedByAnswer ? "answer" : problem === null ? null : "command-problem";
+  return html`<section id=${form.id} class="command" aria-label="Command line">
+    <form @submit=${onSubmit(run)} autocomplete="off">
       <label for="command">Command</label>
       <input
         id="command"
@@ -30,21 +40,23 @@ export function commandLine(): TemplateResult {
         aria-controls="suggestions"
         aria-expanded=${String(isOpen)}
         aria-activedescendant=${selected < 0 ? nothing : `suggestion-${selected}`}
-        aria-describedby="command-keys"
+        aria-invalid=${explanation === null ? nothing : "true"}
+        aria-describedby=${explanation ?? "command-keys"}
         autocapitalize="off"
         spellcheck="false"
-        @input=${suggest}
+        .value=${readLine()}
+        @input=${({ target }: Event) => type((target as HTMLInputElement).value)}
         @keydown=${onKey}
         @blur=${close}
       />
-      <button type="submit" class="primary" ?disabled=${busy}>Run</button>
+      <button type="submit" class="primary" ?disabled=${form.isBusy}>Run</button>
       <ul id="suggestions" role="listbox" aria-label="Suggestions" ?hidden=${!isOpen}>
         ${completion.items.map(suggestion)}
       </ul>
     </form>
     <p id="command-keys" class="unseen">Arrow keys choose, Tab completes, Escape closes the list, Enter runs.</p>
     <div aria-live="polite">
-      ${model.problem === null ? nothing : html`<p class="problem">${model.problem}</p>`}
+      ${problem === null ? nothing : html`<p id="command-problem" class="problem">${problem.text}</p>`}
       ${
         model.answer === null
           ? nothing
@@ -72,8 +84,6 @@ function suggestion({ label, about }: Completion["items"][number], at: number): 
   </li>`;
 }
 
-const field = (): HTMLInputElement | null => document.querySelector("#command");
-
 function close(): void {
   requestNumber += 1;
   completion = none;
@@ -82,15 +92,18 @@ function close(): void {
 }
 
 function dismiss(): void {
-  model.answer = null;
-  requestRender();
-  field()?.focus();
+  showAnswer(null);
+  document.getElementById("command")?.focus();
+}
+
+function type(line: string): void {
+  setText(form, "text", line);
+  void suggest();
 }
 
 async function suggest(): Promise<void> {
-  const input = field();
   const number = (requestNumber += 1);
-  const line = input?.value ?? "";
+  const line = readLine();
   const response = line === "" ? none : await fetchJson<Completion>("/api/complete", { line }).catch(() => none);
   if (number !== requestNumber) return;
   // Without the text that is already typed.
@@ -102,10 +115,7 @@ async function suggest(): Promise<void> {
 
 function choose(at: number): void {
   const item = completion.items[at];
-  const input = field();
-  if (item === undefined || input === null) return;
-  input.value = input.value.slice(0, completion.from) + item.value;
-  void suggest();
+  if (item !== undefined) type(readLine().slice(0, completion.from) + item.value);
 }
 
 function onKey(event: KeyboardEvent): void {
@@ -128,14 +138,21 @@ function onKey(event: KeyboardEvent): void {
   event.preventDefault();
 }
 
-async function run(event: Event): Promise<void> {
-  event.preventDefault();
-  const input = field();
-  const text = input?.value.trim() ?? "";
-  if (input === null || text === "" || busy) return;
-  busy = true;
+async function run(): Promise<void> {
+  const text = readLine().trim();
+  if (text === "" || form.isBusy) return;
   close();
-  if (await submit(text)) input.value = "";
-  busy = false;
-  requestRender();
+  refusal = null;
+  const isAccepted = await submitLine(form, text, {
+    toDraft: ({ lineWithoutSecrets = text }): Draft => {
+      return { id: form.id, typed: { text: { text: lineWithoutSecrets, original: "" } }, openButton: null, path: null };
+    },
+    onAnswer: (answer) => {
+      showAnswer(answer.card);
+      if (answer.problem !== null) refusal = answer.card;
+      requireSuccess(answer);
+    },
+  });
+  // The answer to an earlier command would seem to belong to this one.
+  if (!isAccepted && refusal === null) showAnswer(null);
 }

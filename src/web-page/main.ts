@@ -1,13 +1,14 @@
 import { html, nothing, render, type TemplateResult } from "lit-html";
-import { auditPage, readAudit } from "./audit.ts";
+import { auditPage, loadAudit } from "./audit.ts";
 import { commandLine } from "./command-line.ts";
 import { signOut } from "./actions.ts";
+import { draftLink, settleDrafts } from "./drafts.ts";
+import { moveFocus } from "./form.ts";
 import { connectStream, type ConnectionState } from "./event-stream.ts";
 import { requestRender, setRenderer, model, now } from "./model.ts";
 import { overview, runPage } from "./overview.ts";
-import { signedOutPage, signInPage, takeToken } from "./sign-in.ts";
-import { sitePage } from "./site.ts";
-import { loadSite } from "./site-settings.ts";
+import { signedOutPage, signInPage, watchLinks } from "./sign-in.ts";
+import { followSite, sitePage } from "./site.ts";
 import { startSiteStatus } from "./site-status.ts";
 import { formatClockTime } from "./time.ts";
 
@@ -18,7 +19,6 @@ const runId = /^\/runs\/([0-9a-f-]+)$/.exec(path)?.[1] ?? null;
 const isWall = path === "/wall";
 const [, cluster, site] = /^\/sites\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
 const siteRef = cluster === undefined || site === undefined ? null : { cluster, site };
-let hasRequestedSettings = false;
 
 /** The state of the connection. */
 function linkView(link: ConnectionState): TemplateResult {
@@ -71,14 +71,14 @@ function page(): TemplateResult {
 }
 
 function content(): TemplateResult | typeof nothing {
-  const { state, audit } = model;
-  if (path === "/audit") return auditPage(audit);
+  const { state } = model;
+  if (path === "/audit") return auditPage();
   if (state === null) return nothing;
   if (siteRef !== null && state.sitePage !== null) return sitePage(state.sitePage, siteRef);
   return runId === null
     ? html`<h1 class="unseen">${isWall ? "Wall" : "Overview"}</h1>
         ${overview(state, isWall)}`
-    : runPage(state, runId);
+    : html`${draftLink(runId, state.run)} ${runPage(state, runId)}`;
 }
 
 function title(): string {
@@ -94,12 +94,12 @@ setRenderer(() => {
   render(page(), document.body);
   document.title = title();
   const heading = hasFocusedTitle ? null : document.querySelector<HTMLElement>("#title");
-  if (heading === null) return;
-  hasFocusedTitle = true;
-  heading.focus();
+  hasFocusedTitle ||= heading !== null;
+  heading?.focus();
+  moveFocus();
 });
 document.documentElement.classList.toggle("wall", isWall);
-if (path === "/sign-in") takeToken();
+if (path === "/sign-in") watchLinks();
 else {
   requestRender();
   const run = siteRef === null ? runId : await startSiteStatus(siteRef);
@@ -108,20 +108,18 @@ else {
     {
       state: (state, skew) => {
         Object.assign(model, { state, skew });
-        if (siteRef !== null && state.sitePage?.mayConfigure === true && !hasRequestedSettings) {
-          hasRequestedSettings = true;
-          void loadSite(siteRef);
-        }
+        if (siteRef !== null && state.sitePage !== null) followSite(state.sitePage, siteRef);
+        settleDrafts(state, runId);
         requestRender();
       },
       link: (link) => {
-        if (link.kind === "signed-out") Object.assign(model, { state: null, answer: null, audit: null });
+        if (link.kind === "signed-out") Object.assign(model, { state: null, answer: null });
         model.link = link;
         requestRender();
       },
     },
   );
-  if (path === "/audit") void readAudit();
+  if (path === "/audit") loadAudit();
   // Elapsed times advance between two events.
   setInterval(requestRender, 1000);
 }

@@ -1,6 +1,7 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { SignedIn } from "../core/command/web-protocol.ts";
-import { fetchJson } from "./api.ts";
+import { fetchJson, problemOf } from "./api.ts";
+import { deleteDrafts } from "./drafts.ts";
 import { requestRender } from "./model.ts";
 import { saveSessionKey } from "./session-key.ts";
 
@@ -9,10 +10,19 @@ let token = "";
 let busy = false;
 let problem: string | null = null;
 
+/** Takes the token of this link, and of each further one: links differ only after the `#`, so they do not load the page again. */
+export function watchLinks(): void {
+  addEventListener("hashchange", takeToken);
+  takeToken();
+}
+
 /** Removes the token from the address, so that it stays neither in the history nor on the screen. */
-export function takeToken(): void {
+function takeToken(): void {
   token = location.hash.slice(1);
+  busy = false;
+  problem = null;
   history.replaceState(null, "", location.pathname);
+  requestRender();
 }
 
 /**
@@ -52,10 +62,11 @@ async function signIn(): Promise<void> {
   requestRender();
   try {
     saveSessionKey((await fetchJson<SignedIn>("/api/sign-in", { token })).key);
+    deleteDrafts();
     location.replace("/");
   } catch (error) {
     busy = false;
-    problem = error instanceof Error ? error.message : String(error);
+    problem = problemOf(error).text;
     requestRender();
   }
 }

@@ -7,12 +7,14 @@ const toLines = (text: string): string[] =>
     .map((line) => line.trim())
     .filter((line) => !/^(?:[#;]|$)/.test(line));
 
-/** The option of `/site change` that gives a field of the form its new text; `null` if the text means the same. */
-export function formatFieldChange({ name, isList, value }: SiteField, typed: string): string | null {
+/** The value of an option of `/site change` that gives a field of the form its new text; `null` if the text means the same. */
+export function formatFieldChange(
+  { isList, value }: Pick<SiteField, "isList" | "value">,
+  typed: string,
+): string | null {
   const [before, after] = [toLines(value), toLines(typed)];
   if (before.join("\n") === after.join("\n")) return null;
-  const text = isList ? formatListChange(before, after) : after.join(" ") || "default";
-  return `${name}="${text.replaceAll(/["\\]/g, "\\$&")}"`;
+  return isList ? formatListChange(before, after) : after.join(" ") || "default";
 }
 
 /** Additions and removals where they give that list, so that what somebody else has added meanwhile stays. */

@@ -1,7 +1,9 @@
 import { html, nothing, type TemplateResult } from "lit-html";
-import type { SiteField } from "../core/command/site-view.ts";
+import type { SiteField, SiteRef } from "../core/command/site-view.ts";
 import { formatFieldChange } from "./site-field-change.ts";
-import { submit } from "./actions.ts";
+import { submitValues } from "./actions.ts";
+import { getForm } from "./form.ts";
+import { fieldView, onSubmit, problemView, restoredView } from "./form-view.ts";
 
 /** Only for the layout: an option that is not named here comes last. */
 const groups: Readonly<Record<string, readonly string[]>> = {
@@ -13,61 +15,47 @@ const groups: Readonly<Record<string, readonly string[]>> = {
 };
 const otherGroup = "Other options";
 
+export const optionsForm = getForm("options");
+
 /** The options of a site. Saving them starts `/site change`, which shows a plan first. */
-export function optionsForm(
-  fields: readonly SiteField[] | null,
-  cluster: string,
-  site: string,
-): TemplateResult | typeof nothing {
+export function optionsView(fields: readonly SiteField[] | null, ref: SiteRef): TemplateResult | typeof nothing {
   if (fields === null) return nothing;
-  const save = (event: Event): void => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget as HTMLFormElement);
-    const changed = fields.flatMap((field) => {
-      const typed = form.get(field.name);
-      return (typeof typed === "string" ? formatFieldChange(field, typed) : null) ?? [];
-    });
-    // The qualified name reaches Nonet's own command, also where an extension has the plain one.
-    void submit([`/nonet-site change ${cluster} ${site}`, ...changed].join(" ")).then(
-      (isStarted) => isStarted || scrollTo(0, 0),
-    );
-  };
   const grouped = Map.groupBy(
     fields,
     ({ name }) => Object.entries(groups).find(([, names]) => names.includes(name))?.[0] ?? otherGroup,
   );
+  // The qualified name reaches Nonet's own command, also where an extension has the plain one.
+  const save = () => submitValues(optionsForm, "nonet-site change", { ...ref, ...listChanges(fields) });
   return html`<h2>Options</h2>
-    <form @submit=${save} class="settings" autocomplete="off">
+    <form id=${optionsForm.id} @submit=${onSubmit(save)} class="settings" autocomplete="off">
+      ${restoredView(optionsForm)}
       <p>A list has one entry in each line. Write <code>default</code> to reset an option.</p>
       ${[...Object.keys(groups), otherGroup].map((title) => group(title, grouped.get(title)))}
-      <button type="submit" class="primary">Show the plan</button>
+      ${problemView(optionsForm, fields)}
+      <button type="submit" class="primary" ?disabled=${optionsForm.isBusy}>Show the plan</button>
     </form>`;
+}
+
+/** Compares with the text that was edited, and not with the present value, so that the changes of other people stay. */
+function listChanges(fields: readonly SiteField[]): Record<string, string> {
+  const changes = fields.flatMap(({ name, isList }) => {
+    const typed = optionsForm.typed[name];
+    const change = typed === undefined ? null : formatFieldChange({ isList, value: typed.original }, typed.text);
+    return change === null ? [] : [[name, change] as const];
+  });
+  return Object.fromEntries(changes);
 }
 
 function group(title: string, fields: readonly SiteField[] = []): TemplateResult | typeof nothing {
   if (fields.length === 0) return nothing;
-  const labelled = (field: SiteField) =>
-    html`<label for="option-${field.name}">${field.label} <small>${field.help}</small></label
-      >${control(field)}`;
-  return html`<details class="group">
+  return html`<details class="group" ?open=${fields.some(({ name }) => name in optionsForm.typed)}>
     <summary>${title}</summary>
-    ${fields.map(labelled)}
+    ${fields.map(optionView)}
   </details>`;
 }
 
-function control({ name, isList, choices, example, value }: SiteField): TemplateResult {
-  if (choices !== null) {
-    return html`<select id="option-${name}" name=${name}>
-      ${choices.map((choice) => html`<option .selected=${choice === value}>${choice}</option>`)}
-    </select>`;
-  }
-  return html`<textarea
-    id="option-${name}"
-    name=${name}
-    rows=${isList ? Math.min(8, value.split("\n").length + 1) : 1}
-    placeholder=${example}
-    spellcheck="false"
-    autocapitalize="off"
-    .value=${value}
-  ></textarea>`;
+function optionView({ name, label, help, isList, choices, example, value }: SiteField): TemplateResult {
+  const lines = (optionsForm.typed[name]?.text ?? value).split("\n").length;
+  const rows = isList ? Math.min(8, lines + 1) : 1;
+  return fieldView(optionsForm, { name, label, hint: help, choices, rows, placeholder: example, original: value });
 }

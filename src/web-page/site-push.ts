@@ -1,6 +1,8 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { SiteRef, SiteView } from "../core/command/site-view.ts";
-import { submitForm } from "./actions.ts";
+import { requireSuccess, submitValues } from "./actions.ts";
+import { getForm } from "./form.ts";
+import { problemView } from "./form-view.ts";
 import { requestRender } from "./model.ts";
 import { loadSite } from "./site-settings.ts";
 
@@ -27,7 +29,7 @@ export function pushView({ push }: SiteView): TemplateResult {
 
 /** How far the replacement of the token has got. */
 let replacement: "idle" | "asked" | "done" = "idle";
-let problem: string | null = null;
+const replacementForm = getForm("replace-token");
 
 /** How CI deploys a commit of a site. */
 export function ciView({ ci }: SiteView, ref: SiteRef): TemplateResult {
@@ -51,10 +53,12 @@ function replacementView(ref: SiteRef): TemplateResult {
   };
   const replace = async (): Promise<void> => {
     move("idle");
-    problem = await submitForm("nonet-site rotate-token", ref, { showsAnswer: false });
-    move(problem === null && (await loadSite(ref)) ? "done" : "idle");
+    const isReplaced = await submitValues(replacementForm, "nonet-site rotate-token", ref, {
+      onAnswer: requireSuccess,
+    });
+    move(isReplaced && (await loadSite(ref)) ? "done" : "idle");
   };
-  return html`<div class="actions">
+  return html`<div id=${replacementForm.id} class="actions">
     <button type="button" class="plain" aria-expanded=${replacement === "asked"} @click=${() => move("asked")}>
       Replace the token
     </button>
@@ -66,7 +70,7 @@ function replacementView(ref: SiteRef): TemplateResult {
         : nothing
     }
     ${replacement === "done" ? html`<p role="status">The token was replaced. Store the new one in your CI.</p>` : nothing}
-    ${problem === null ? nothing : html`<p class="problem" role="alert">${problem}</p>`}
+    ${problemView(replacementForm)}
   </div>`;
 }
 

@@ -1,41 +1,58 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { SiteChange, SiteRef, SiteView } from "../core/command/site-view.ts";
-import { messageOf, submit } from "./actions.ts";
-import { fetchJson } from "./api.ts";
+import { fetchJson, problemOf } from "./api.ts";
+import { commandButton } from "./command-button.ts";
+import { getForm, sendForm, type Form } from "./form.ts";
+import { fieldView, onSubmit, problemView, type Field } from "./form-view.ts";
 import { requestRender } from "./model.ts";
 
-/** The settings of the page's site, and why the last request for them failed. */
+/** The settings of the page's site, and why they could not be loaded. */
 export const loaded = { view: null as SiteView | null, problem: null as string | null };
+/** Its text has secrets, so it never becomes a draft. */
+export const settingsForm = getForm("settings");
+/** Whether the last attempt to change the settings has succeeded. */
 let isSaved = false;
 /** The setting whose removal waits for an answer. */
 let removing: string | null = null;
 
-/** Loads the settings of a site, or changes them. Returns whether that worked. */
-export async function loadSite({ cluster, site }: SiteRef, change?: SiteChange): Promise<boolean> {
-  removing = null;
+const pathOf = ({ cluster, site }: SiteRef): string => `/api/sites/${cluster}/${site}`;
+
+/** Loads the settings and options of a site. Returns whether that worked. */
+export async function loadSite(ref: SiteRef): Promise<boolean> {
   try {
-    loaded.view = await fetchJson<SiteView>(`/api/sites/${cluster}/${site}`, change);
-    isSaved = change !== undefined;
+    loaded.view = await fetchJson<SiteView>(pathOf(ref));
     loaded.problem = null;
   } catch (error) {
-    loaded.problem = messageOf(error);
+    loaded.problem = problemOf(error).text;
   }
   requestRender();
   return loaded.problem === null;
 }
 
+function changeSettings(form: Form, ref: SiteRef, change: SiteChange): Promise<boolean> {
+  isSaved = false;
+  return sendForm(form, async () => {
+    loaded.view = await fetchJson<SiteView>(pathOf(ref), change);
+    isSaved = true;
+  });
+}
+
 /** What the releases of a site are given. */
 export function settingsView(view: SiteView, ref: SiteRef): TemplateResult {
   return html`<h2>Settings</h2>
-    ${view.settingsFile === null ? settingsForm(view, ref) : html`<p>They come from <code>${view.settingsFile}</code>, which lies beside <code>nonet.yaml</code>.</p>`}`;
+    ${view.settingsFile === null ? editorView(view, ref) : html`<p>They come from <code>${view.settingsFile}</code>, which lies beside <code>nonet.yaml</code>.</p>`}`;
 }
 
-function settingsForm({ settings }: SiteView, ref: SiteRef): TemplateResult {
-  const save = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    const field = document.querySelector<HTMLTextAreaElement>("#settings");
-    if (field === null || field.value.trim() === "") return;
-    if (await loadSite(ref, { set: field.value, remove: [] })) field.value = "";
+const settingsField: Field = {
+  name: "set",
+  label: html`New or changed settings, one <code>NAME=value</code> in each line`,
+  rows: 4,
+};
+
+function editorView({ settings }: SiteView, ref: SiteRef): TemplateResult {
+  const save = (): void => {
+    const set = settingsForm.typed[settingsField.name]?.text ?? "";
+    if (set.trim() !== "") void changeSettings(settingsForm, ref, { set, remove: [] });
   };
   return html`
     <p>
@@ -49,27 +66,17 @@ function settingsForm({ settings }: SiteView, ref: SiteRef): TemplateResult {
             ${settings.map((name) => settingRow(name, ref))}
           </ul>`
     }
-    <form @submit=${save} class="settings" autocomplete="off">
-      <label for="settings">New or changed settings, one <code>NAME=value</code> in each line</label>
-      <textarea id="settings" rows="4" spellcheck="false" autocapitalize="off"></textarea>
+    <form id=${settingsForm.id} @submit=${onSubmit(save)} class="settings" autocomplete="off">
+      ${fieldView(settingsForm, settingsField)} ${problemView(settingsForm, [settingsField])}
       <button type="submit" class="primary">Save</button>
     </form>
-    ${
-      isSaved
-        ? html`<p role="status">
-            Saved. The live site gets the change when you apply the settings, or with its next deploy.
-            <button
-              type="button"
-              class="primary"
-              @click=${() => submit(`/nonet-site deploy ${ref.cluster} ${ref.site} only=settings`)}
-            >
-              Apply the settings
-            </button>
-          </p>`
-        : nothing
-    }
+    ${isSaved ? savedView(ref) : nothing}
   `;
 }
+
+const savedView = ({ cluster, site }: SiteRef): TemplateResult =>
+  html`<p role="status">Saved. The live site gets the change when you apply the settings, or with its next deploy.</p>
+    ${commandButton("Apply the settings", `/nonet-site deploy ${cluster} ${site} only=settings`, { style: "primary" })}`;
 
 /** Ignores the second click of a double click, which may land on a button that the first one has moved there. */
 const onFirstClick =
@@ -79,6 +86,7 @@ const onFirstClick =
   };
 
 function settingRow(name: string, ref: SiteRef): TemplateResult {
+  const form = getForm(`setting-${name}`);
   const ask = (about: string | null): void => {
     removing = about;
     requestRender();
@@ -86,10 +94,10 @@ function settingRow(name: string, ref: SiteRef): TemplateResult {
   const answer = (isRemoved: boolean): void => {
     ask(null);
     // The button that has the focus goes.
-    document.getElementById(isRemoved ? "settings" : `remove-${name}`)?.focus();
-    if (isRemoved) void loadSite(ref, { set: "", remove: [name] });
+    document.getElementById(isRemoved ? `${settingsForm.id}-${settingsField.name}` : `remove-${name}`)?.focus();
+    if (isRemoved) void changeSettings(form, ref, { set: "", remove: [name] });
   };
-  return html`<li>
+  return html`<li id=${form.id}>
     <code>${name}</code>
     <button
       type="button"
@@ -110,5 +118,6 @@ function settingRow(name: string, ref: SiteRef): TemplateResult {
           </div>`
         : nothing
     }
+    ${problemView(form)}
   </li>`;
 }

@@ -1,11 +1,12 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { SiteRef } from "../core/command/site-view.ts";
 import type { SitePage } from "../core/command/web-protocol.ts";
+import { hasUnsentText } from "./form.ts";
 import { finishedRuns, openRuns } from "./overview.ts";
 import { siteButtons } from "./site-actions.ts";
-import { optionsForm } from "./site-options.ts";
+import { optionsForm, optionsView } from "./site-options.ts";
 import { ciView, pushView } from "./site-push.ts";
-import { loaded, settingsView } from "./site-settings.ts";
+import { loaded, loadSite, settingsForm, settingsView } from "./site-settings.ts";
 import { siteStatusView } from "./site-status.ts";
 import { siteStateView } from "./sites-view.ts";
 
@@ -28,6 +29,22 @@ export function sitePage({ site, actions, runs, ended, mayConfigure }: SitePage,
   </article>`;
 }
 
+/** The finished runs of the site when its configuration was last requested. */
+let loadedAfter: string | undefined;
+
+/** Loads the settings and options of a site, and again after each run that may have changed them. */
+export function followSite({ mayConfigure, ended }: SitePage, ref: SiteRef): void {
+  const finished = ended.map(({ id }) => id).join();
+  if (!mayConfigure || finished === loadedAfter) return;
+  loadedAfter = finished;
+  void loadSite(ref);
+}
+
+// The browser then asks before it leaves the page.
+addEventListener("beforeunload", (event) => {
+  if (hasUnsentText(settingsForm) || hasUnsentText(optionsForm)) event.preventDefault();
+});
+
 /** On a phone, the settings are below this list. */
 const maxEnded = 5;
 
@@ -44,5 +61,5 @@ function configurationView(ref: SiteRef): TemplateResult {
           This site has no repository, so its settings are among its files. To deploy it from git, name a repository in
           its options.
         </p>`;
-  return html`${failure} ${deployment} ${optionsForm(view.options, ref.cluster, ref.site)}`;
+  return html`${failure} ${deployment} ${optionsView(view.options, ref)}`;
 }

@@ -66,6 +66,7 @@ async function refuseMovedCode(context: PlanContext, { cluster, former, changed 
   const { name } = cluster.blueprint;
   throw new OpsError({
     code: "site_has_content",
+    fields: [{ name: "repository" }],
     message: isGained
       ? `The live files of ${former.name} are on the storage. With a repository, neither its pages nor its uploads would be served.`
       : `${former.name} is served from releases of its repository. Without it, neither its pages nor its uploads would be served.`,
@@ -80,6 +81,7 @@ async function refuseMissingRoot(context: PlanContext, { cluster, former, change
 
   throw new OpsError({
     code: "no_document_root",
+    fields: [{ name: "documentRoot" }],
     message: `The live code of ${changed.name} has no folder ${root}, so every page would fail with that document root.`,
     hint:
       changed.source === undefined

@@ -9,7 +9,7 @@ import type { Services } from "#core/run/services.ts";
 import type { HostedSite } from "#core/settings/hosted-site.ts";
 import { hasKeyEnded } from "#core/settings/sftp-user.ts";
 import { findEntrySyntax, toEntries } from "#core/settings/site-entries.ts";
-import { siteOptions } from "#core/settings/site-option-list.ts";
+import { siteOptions, type SiteOptionName } from "#core/settings/site-option-list.ts";
 import { noEntries } from "#core/settings/site-entry-text.ts";
 import { planOptionChanges } from "#core/settings/site-option-changes.ts";
 import { findKeptJobs, listTypedOptions, withSiteOptions, type TypedSiteOptions } from "#core/settings/site-options.ts";
@@ -36,8 +36,14 @@ export type WantedOptions = TypedSiteOptions & { readonly cluster: string; reado
 /** The keys of the site that a command saves. Edits of other keys in `nonet.yaml` go on waiting for a build. */
 export const listTypedKeys = (wanted: TypedSiteOptions) => listTypedOptions(wanted).map(({ key }) => key);
 
-const badSiteError = (message: string, hint: string): OpsError =>
-  new OpsError({ code: "bad_site", message, hint, state: "Nothing was changed." });
+const badSiteError = (message: string, hint: string, option?: SiteOptionName): OpsError =>
+  new OpsError({
+    code: "bad_site",
+    message,
+    hint,
+    state: "Nothing was changed.",
+    ...(option !== undefined && { fields: [{ name: option }] }),
+  });
 
 /**
  * `former` is the site as the nodes have it, and `changed` as they are to get it. `edited` is `former` with the edits in `nonet.yaml` of
@@ -67,12 +73,16 @@ export async function resolveOptions(services: Services, wanted: WantedOptions) 
   const mayAffectPhp = keys.includes("php") || keys.includes("uploadMb");
   for (const [name, value] of mayAffectPhp ? Object.entries(changed.php) : []) {
     const problem = findPhpProblem(name, value, changed.uploadMb ?? findUploadMb(applied.nginx));
-    if (problem !== null) throw badSiteError(`php: ${name}: ${problem}.`, "Correct it, and try again.");
+    if (problem !== null) throw badSiteError(`php: ${name}: ${problem}.`, "Correct it, and try again.", "php");
   }
   const isNew = (user: object) => !newest.files.some((other) => deepEqual(other, user));
   const ended = saved.files.find((user) => isNew(user) && hasKeyEnded(user, services.clock.now()));
   if (ended !== undefined) {
-    throw badSiteError(`files: the key of ${ended.name} would end in the past.`, "Give a later end, such as “for 7d”.");
+    throw badSiteError(
+      `files: the key of ${ended.name} would end in the past.`,
+      "Give a later end, such as “for 7d”.",
+      "files",
+    );
   }
   return { former, changed, edited: withKeysOf(former, newest, keys), isServed: served !== undefined };
 }

@@ -60,6 +60,7 @@ function createLoopError(cluster: Cluster, site: HostedSite, other: string): Ops
       : `First set the application's own address to https://${main}`;
   return new OpsError({
     code: "redirect_loop",
+    fields: [{ name: "mainDomain" }],
     message: `${site.name} itself redirects from ${main} to ${other}. With ${main} as its main domain, visitors would be in a redirect loop.`,
     hint: `${repair}, or make ${other} the main domain.`,
   });

@@ -5,13 +5,14 @@ import { checkInputLength } from "#core/command/input-limit.ts";
 import type { Caller } from "#core/command/caller.ts";
 import { webChannel, type BotApi, type SubmitResult } from "#core/command/bot-api.ts";
 import type { Drawing } from "#core/cards/drawing.ts";
-import { describeFailure, OpsError, toFailure } from "#core/util/errors.ts";
+import { OpsError, toFailure } from "#core/util/errors.ts";
 import { pictureOf } from "#core/cards/run-card.ts";
 import { parseJson } from "#core/util/json.ts";
 import { isDenied } from "#core/command/request.ts";
 import { renderSvg } from "#render/pictures/draw.ts";
-import { auditView } from "./audit-view.ts";
+import { AuditParameters, readAuditRows, readAuditState } from "./audit-view.ts";
 import { completeLine } from "./complete-line.ts";
+import { toProblem } from "./problem.ts";
 import type { ActionResult } from "#core/command/web-protocol.ts";
 
 /** The context of a request with a valid session. */
@@ -62,7 +63,10 @@ export function apiRoutes(api: BotApi, onChange: () => void): Hono<Authenticated
     return context.json(await api.changeSite(context.req.param(), change, context.var.caller));
   });
   app.get("/audit", async (context) =>
-    context.json(await auditView(api, context.var.caller, context.req.query("verify") !== undefined)),
+    context.json(await readAuditState(api, context.var.caller, context.req.query("verify") !== undefined)),
+  );
+  app.get("/audit/records", async (context) =>
+    context.json(await readAuditRows(api, context.var.caller, readInput(AuditParameters, context.req.query()))),
   );
   app.get("/runs/:id/picture.svg", async (context) => {
     return svgResponse(context, pictureOf(await api.getRun(context.req.param("id"), context.var.caller)));
@@ -89,20 +93,32 @@ export function toErrorBody(error: unknown): { readonly failure: object; readonl
     const message = "Nonet has an internal error. Its log has the details.";
     return { failure: { code, text: message }, status: 500 };
   }
-  return { failure: { code, text: describeFailure(failure) }, status: isDenied(code) ? 403 : 400 };
+  return { failure: { code, ...toProblem(failure) }, status: isDenied(code) ? 403 : 400 };
 }
 
-async function readBody<T>(schema: z.ZodType<T>, request: Pick<HonoRequest, "text">): Promise<T> {
-  const parsed = schema.safeParse(parseJson(await request.text()));
+const readBody = async <T>(schema: z.ZodType<T>, request: Pick<HonoRequest, "text">): Promise<T> =>
+  readInput(schema, parseJson(await request.text()));
+
+/** People can type too much into a field. All other invalid input is a fault of the page. */
+function readInput<T>(schema: z.ZodType<T>, input: unknown): T {
+  const parsed = schema.safeParse(input);
   if (parsed.success) return parsed.data;
-  throw new OpsError({
-    code: "bad_input",
-    message: "The page sent an invalid request.",
-    hint: "Reload the page.",
-  });
+  const [issue] = parsed.error.issues;
+  if (issue?.code === "too_big" && issue.origin === "string") {
+    throw new OpsError({
+      code: "bad_input",
+      message: `This text is too long: it can have at most ${issue.maximum.toLocaleString("en-US")} characters.`,
+      fields: [{ name: String(issue.path.at(-1)) }],
+    });
+  }
+  throw new OpsError({ code: "bad_input", message: "The page sent an invalid request.", hint: "Reload the page." });
 }
 
 function toActionResult(submitted: SubmitResult | undefined): ActionResult {
   if (submitted === undefined) return null;
-  return submitted.kind === "run" ? submitted : { kind: "answer", card: submitted.card };
+  if (submitted.kind === "run") return submitted;
+  const { card, result, failure = { code: "refused", message: result.verdict } } = submitted;
+  // A refusal asks what was meant. Other answers with bad news, such as a failed check, refuse nothing.
+  const isRefusal = !result.ok && card.state === "asking";
+  return { kind: "answer", card, problem: isRefusal ? toProblem(failure) : null };
 }

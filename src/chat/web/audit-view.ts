@@ -1,65 +1,66 @@
 import { z } from "zod";
-import { shortHash } from "#core/run/audit.ts";
-import type { Caller } from "#core/command/caller.ts";
 import type { BotApi } from "#core/command/bot-api.ts";
-import { describeFailure, toFailure } from "#core/util/errors.ts";
-import type { Result } from "#core/run/playbook.ts";
-import type { AuditView } from "#core/command/web-protocol.ts";
+import type { Caller } from "#core/command/caller.ts";
+import type { AuditRow, AuditRows, AuditState } from "#core/command/web-protocol.ts";
+import { shortHash, type AuditQuery, type AuditRecord } from "#core/run/audit.ts";
+import type { Json } from "#core/util/json.ts";
 
-/** Records per page. */
-const maxRecords = 200;
+const Name = z
+  .string()
+  .regex(/^\P{Cc}{1,200}$/u)
+  .exactOptional();
 
-const Head = z.object({ seq: z.int() });
-const Exported = z.object({
-  records: z.array(
-    z.object({
-      seq: z.int(),
-      at: z.string(),
-      kind: z.string(),
-      actor: z.string().nullable(),
-      cluster: z.string().nullable(),
-      data: z.json(),
-    }),
-  ),
+/** An `AuditQuery` as the parameters of a URL. */
+export const AuditParameters = z.object({
+  actor: Name,
+  cluster: Name,
+  kind: Name,
+  withSteps: z.stringbool().exactOptional(),
+  until: z.iso.date().exactOptional(),
+  before: z.coerce.number().int().positive().exactOptional(),
 });
 
 /**
- * The newest records of the audit log, and its head or, with `verified`, the result of checking all records, which takes
- * longer with each year. They come from `/audit head`, `verify` and `export`: the same access rights apply, and these commands
- * are audited.
- * @throws OpsError when the caller may not see the head of the audit log
+ * The head of the audit log or, with `verified`, the result of checking all records, which takes longer with each year.
+ * They come from `/audit head` and `/audit verify`: the same access rights apply, and these commands are audited.
+ * @throws OpsError a denial
  */
-export async function auditView(api: BotApi, caller: Caller, verified: boolean): Promise<AuditView> {
-  const { ok, verdict, data } = await runQuery(api, verified ? "audit verify" : "audit head", {}, caller);
-  const { seq } = Head.parse(data);
-  try {
-    const since = String(Math.max(0, seq - maxRecords));
-    const { records } = Exported.parse((await runQuery(api, "audit export", { since }, caller)).data);
-    const rows = records.toReversed().slice(0, maxRecords);
-    return { ok, verdict, verified, denial: null, records: rows.map(toRow) };
-  } catch (error) {
-    return { ok, verdict, verified, denial: describeFailure(toFailure(error)), records: null };
-  }
+export async function readAuditState(api: BotApi, caller: Caller, verified: boolean): Promise<AuditState> {
+  const command = verified ? "audit verify" : "audit head";
+  const submitted = await api.submitForm(command, {}, caller);
+  if (submitted.kind !== "answer") throw new TypeError(`/${command} returned no answer`);
+  return { ok: submitted.result.ok, verdict: submitted.result.verdict, verified };
 }
 
-async function runQuery(...[api, ...command]: [BotApi, ...Parameters<BotApi["submitForm"]>]): Promise<Result> {
-  const submitted = await api.submitForm(...command);
-  if (submitted.kind !== "answer") throw new TypeError(`/${command[0]} returned no answer`);
-  return submitted.result;
+/** @throws OpsError a denial */
+export async function readAuditRows(api: BotApi, caller: Caller, query: AuditQuery): Promise<AuditRows> {
+  const { records, ...page } = await api.searchAudit(query, caller);
+  return { ...page, rows: records.map(toRow) };
 }
 
-const toRow = ({ actor, cluster, data, ...rest }: z.infer<typeof Exported>["records"][number]) => ({
-  ...rest,
-  actor: actor ?? "",
-  cluster: cluster ?? "",
-  data: formatData(data),
-});
+type Fields = Readonly<Record<string, Json>>;
 
-/** `command audit verify · channel null`, with shortened hashes. */
-function formatData(data: unknown): string {
-  if (typeof data !== "object" || data === null) return JSON.stringify(data);
-  return Object.entries(data)
-    .map(([name, value]) => `${name} ${typeof value === "string" ? value : JSON.stringify(value)}`)
+const toFields = (value: Json | undefined, name: string): Fields =>
+  typeof value === "object" && !Array.isArray(value) ? { ...(value as Fields | null) } : { [name]: value ?? null };
+
+/** The details begin with the command and its options. The digest is left out: it is only of use with an export. */
+function toRow({ seq, at, kind, actor, cluster, data }: AuditRecord): AuditRow {
+  const { run, command = null, playbook = null, input, digest: _digest, ...rest } = toFields(data, "data");
+  const options = toFields(input, "input");
+  // `settings` repeats the names in `set` and `removed`. Records of 0.4.0 have only that list.
+  const shownOptions = "removed" in options ? { ...options, settings: null } : options;
+  const details = [{ command, playbook }, shownOptions, rest]
+    .flatMap((fields) => Object.entries<Json>(fields))
+    .map(([name, value]) => [name, formatValue(value)])
+    .flatMap(([name, text]) => (text === "" ? [] : [`${name}: ${text}`]))
     .join(" · ")
     .replaceAll(/\b[0-9a-f]{64}\b/g, shortHash);
+  const runId = typeof run === "string" ? run : null;
+  return { seq, at, kind, actor: actor ?? "", cluster: cluster ?? "", runId, details };
+}
+
+function formatValue(value: Json): string {
+  if (Array.isArray(value)) return value.map(formatValue).join(", ");
+  if (value === null) return "";
+  return typeof value === "string" ? value : JSON.stringify(value);
 }

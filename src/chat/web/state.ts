@@ -9,6 +9,7 @@ import { pictureOf, runCard } from "#core/cards/run-card.ts";
 import { altText } from "#render/pictures/draw.ts";
 import type { ClusterSummary, PictureRef, RunSummary, PageState, SitePage } from "#core/command/web-protocol.ts";
 import type { SiteRef } from "#core/command/site-view.ts";
+import { toProblem } from "./problem.ts";
 
 /** Returns a function that reads the current state for a page; `runId` and `site` are the run and the site that it shows. */
 export function createStateReader(
@@ -25,7 +26,11 @@ export function createStateReader(
       const view = await api.getRun(runId, caller);
       const card = runCard(view);
       // The page loads the picture by its URL.
-      return { card: { ...card, picture: null }, picture: toPictureRef(view) };
+      return {
+        card: { ...card, picture: null },
+        picture: toPictureRef(view),
+        problem: view.failure && toProblem(view.failure),
+      };
     } catch (error) {
       problem = toFailure(error);
       return null;
@@ -96,6 +101,7 @@ function summarizeRun(run: RunView): RunSummary {
       // Questions are shown with all their details, because they can be answered in the overview.
       ...(card.question === null && { table: null, text: null, diff: [] }),
     },
+    problem: run.failure && toProblem(run.failure),
     done: checklist.filter(({ endedAt }) => endedAt !== null).length,
     steps: checklist.length,
   };

@@ -228,8 +228,11 @@ export function withSites(blueprint: Blueprint, sites: readonly unknown[]): Blue
   const parsed = Blueprint.safeParse({ ...blueprint, sites });
   if (parsed.success) return parsed.data;
   const reasons = parsed.error.issues.map(({ message }) => message);
+  // The path of an issue is “sites”, the index of the site, and the key.
+  const keys = new Set(parsed.error.issues.flatMap(({ path: [, , key] }) => (typeof key === "string" ? [key] : [])));
   throw new OpsError({
     code: "bad_site",
+    fields: [...keys].map((name) => ({ name })),
     message: `${blueprint.name} cannot host this site: ${[...new Set(reasons)].join("; ")}.`,
     state: "Nothing was changed.",
   });

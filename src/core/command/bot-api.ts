@@ -10,6 +10,8 @@ import type { ChannelRef } from "../run/notifier.ts";
 import type { BackupSummary } from "../monitoring/monitoring.ts";
 import type { Notice } from "../monitoring/notice.ts";
 import type { Result } from "../run/playbook.ts";
+import type { AuditPage, AuditQuery } from "../run/audit.ts";
+import type { Failure } from "../util/errors.ts";
 import type { ListedSite, SiteAction } from "./site-actions.ts";
 import type { SiteChange, SiteRef, SiteView } from "./site-view.ts";
 
@@ -18,13 +20,22 @@ import type { SiteChange, SiteRef, SiteView } from "./site-view.ts";
  * run, whose card the engine posts there.
  */
 export type SubmitResult =
-  | { readonly kind: "answer"; readonly card: Card; readonly result: Result; readonly shared: boolean }
+  | {
+      readonly kind: "answer";
+      readonly card: Card;
+      readonly result: Result;
+      readonly shared: boolean;
+      /** The mistake that this answer explains. */
+      readonly failure?: Failure;
+    }
   | {
       readonly kind: "run";
       readonly runId: string;
       readonly known?: KnownRun;
       /** Whether the run ends with the output of a program, which the chat then sends to the caller alone. */
       readonly hasProgramOutput?: boolean;
+      /** If the typed command had secrets: the same command with references to the vault in their place. */
+      readonly lineWithoutSecrets?: string;
     };
 
 /** A run that existed before somebody asked for it: its command line, and who asked when and what it waits for. */
@@ -141,6 +152,8 @@ export interface BotApi {
   getSite(ref: SiteRef, caller: Caller): Promise<SiteView>;
   /** The next release is given the changed settings. @throws OpsError `bad_settings`, `unknown_site`, or a denial. */
   changeSite(ref: SiteRef, change: SiteChange, caller: Caller): Promise<SiteView>;
+  /** A page of the audit log, for who may use `/audit export`. The request is audited as that command. @throws OpsError a denial. */
+  searchAudit(query: AuditQuery, caller: Caller): Promise<AuditPage>;
   /** The id of the message that shows the card of a run in this channel; `null` while there is none. */
   findCard(runId: string, channelRef: ChannelRef): Promise<string | null>;
   /** The same once the card was sent again, in a new message where the old one was deleted. */

@@ -137,9 +137,12 @@ export function validateOptions(command: Command, values: OptionValues): object 
     Object.fromEntries(Object.entries(values).filter(([name]) => !(name in problems))),
   );
   const sentences = wrong.map(([, problem]) => problem);
-  if (missing.length === 0) throw inputError(command, sentences.join(" "));
-  const hint = `Add ${joinWithAnd(missing.map(nameOption))}: ${example}`;
-  throw new OpsError({ code: "bad_input", message: sentences.join(" ") || `/${command.name} is incomplete.`, hint });
+  throw new OpsError({
+    code: "bad_input",
+    message: sentences.join(" ") || `/${command.name} is incomplete.`,
+    hint: missing.length === 0 ? `Usage: ${usage(command)}` : `Add ${joinWithAnd(missing.map(nameOption))}: ${example}`,
+    fields: Object.entries(problems).map(([name, problem]) => ({ name, problem })),
+  });
 }
 
 /** For options whose names are no nouns. */

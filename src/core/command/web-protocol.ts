@@ -1,14 +1,23 @@
 import type { ListedSite, SiteAction } from "./site-actions.ts";
 import type { Card } from "../cards/card.ts";
-import type { Failure } from "../util/errors.ts";
+import type { AuditPage } from "../run/audit.ts";
+import type { Failure, RefusedField } from "../util/errors.ts";
 
 /** Data between the bot and the page. Times are milliseconds since 1970. */
+
+/** Why a request or a run has failed. */
+export interface Problem {
+  /** The whole error, for a page that has none of its fields. */
+  readonly text: string;
+  readonly fields: readonly Required<RefusedField>[];
+}
 
 /** A run in short: its checklist has only running and failed steps; questions are complete. */
 export interface RunSummary {
   readonly id: string;
   readonly actor: string;
   readonly card: Card;
+  readonly problem: Problem | null;
   /** Finished steps, and all steps known so far. */
   readonly done: number;
   readonly steps: number;
@@ -77,7 +86,7 @@ export interface PageState {
   readonly locks: readonly string[];
   readonly notices: readonly NoticeSummary[];
   /** The run that the page shows; `null` on other pages. */
-  readonly run: { readonly card: Card; readonly picture: PictureRef | null } | null;
+  readonly run: { readonly card: Card; readonly picture: PictureRef | null; readonly problem: Problem | null } | null;
   /** The site that the page shows; `null` on other pages. */
   readonly sitePage: SitePage | null;
   /** Why the run cannot be shown. */
@@ -93,8 +102,9 @@ export interface Events {
 
 /** The result of a command or button; `null` when the card itself shows it. */
 export type ActionResult =
-  | { readonly kind: "answer"; readonly card: Card }
-  | { readonly kind: "run"; readonly runId: string }
+  // `problem` is set if the answer refuses the command.
+  | { readonly kind: "answer"; readonly card: Card; readonly problem: Problem | null }
+  | { readonly kind: "run"; readonly runId: string; readonly lineWithoutSecrets?: string }
   | null;
 
 /** Completions of a command line; each `value` replaces the text from position `from`. */
@@ -103,22 +113,27 @@ export interface Completion {
   readonly items: readonly { readonly value: string; readonly label: string; readonly about: string }[];
 }
 
-/** The state of the audit log and its newest records; `records` is `null` without the right to read them. */
-export interface AuditView {
+/** The head of the audit log, or the result of its verification. */
+export interface AuditState {
   readonly verdict: string;
   readonly ok: boolean;
   /** Whether all records were checked; otherwise `verdict` only names the newest. */
   readonly verified: boolean;
-  readonly records:
-    | readonly {
-        readonly seq: number;
-        readonly at: string;
-        readonly kind: string;
-        readonly actor: string;
-        readonly cluster: string;
-        readonly data: string;
-      }[]
-    | null;
-  /** Why `records` is `null`. */
-  readonly denial: string | null;
+}
+
+/** A record of the audit log, for a table. */
+export interface AuditRow {
+  readonly seq: number;
+  readonly at: string;
+  readonly kind: string;
+  readonly actor: string;
+  readonly cluster: string;
+  /** The run that it is about. */
+  readonly runId: string | null;
+  readonly details: string;
+}
+
+/** A page of the audit log. */
+export interface AuditRows extends Omit<AuditPage, "records"> {
+  readonly rows: readonly AuditRow[];
 }

@@ -134,6 +134,7 @@ export function validateResponse(
   if (response.typed !== undefined && requirement.typed !== null && !vote.typed) {
     return new OpsError({
       code: "needs_typed_name",
+      fields: [{ name: "typed" }],
       message: `“${response.typed}” is not the cluster's name.`,
       state: "Nothing was changed.",
       hint: `Type ${requirement.typed} exactly.`,
@@ -143,6 +144,7 @@ export function validateResponse(
   if (isLast && requirement.typed !== null && ![...votes, vote].some(({ typed }) => typed)) {
     return new OpsError({
       code: "needs_typed_name",
+      fields: [{ name: "typed" }],
       message: `This deletes data: type the cluster's name, ${requirement.typed}, to approve it.`,
       state: "Nothing was changed.",
     });
@@ -174,13 +176,18 @@ function validateBreakGlass(
   if (reason.trim() === "") {
     return new OpsError({
       code: "needs_reason",
+      fields: [{ name: "reason" }],
       message: "A break-glass approval needs a reason: break-glass REASON.",
     });
   }
   const hidden = describeHiddenCharacter(reason);
   return hidden === null
     ? undefined
-    : new OpsError({ code: "needs_reason", message: `The reason was not accepted: ${hidden}.` });
+    : new OpsError({
+        code: "needs_reason",
+        message: `The reason was not accepted: ${hidden}.`,
+        fields: [{ name: "reason" }],
+      });
 }
 
 /** The vote in an answer. */

@@ -84,6 +84,7 @@ const badOption = (name: string, problem: string, hint?: string): OpsError =>
     code: "bad_site",
     message: endSentence(`${name}: ${problem}`),
     state: "Nothing was changed.",
+    fields: [{ name }],
     ...(hint !== undefined && { hint }),
   });
 

@@ -58,6 +58,7 @@ export async function consumeCode(
   }
   return new OpsError({
     code: "wrong_code",
+    fields: [{ name: "code" }],
     message: code.kind === "right" ? "This one-time code has already been used." : "This one-time code is wrong.",
     hint: "Wait for the next code and answer again.",
   });

@@ -52,7 +52,7 @@ export function openOneTimeCodes(vault: OpenVault, now: () => number): CodeCheck
 
 const missing = (message: string, hint: string): CheckedCode => ({
   kind: "missing",
-  problem: new OpsError({ code: "needs_code", message, hint }),
+  problem: new OpsError({ code: "needs_code", message, hint, fields: [{ name: "code" }] }),
 });
 
 const notEnrolled = missing(

@@ -33,7 +33,7 @@ export async function appendToChain(sql: Sql, entries: readonly AuditEntry[], at
 }
 
 /** Opens the audit for reading. */
-export function openAuditChain(store: Store): Omit<Audit, "record"> {
+export function openAuditChain(store: Store): Omit<Audit, "record" | "search"> {
   const head = async () => headOf(await store.get("select seq, hash from audit_head"));
   return {
     head,
@@ -81,7 +81,7 @@ function hashOf({ seq, at, kind, actor, cluster, data, prev }: Omit<AuditRecord,
 }
 
 /** @throws SyntaxError when its data is no longer JSON. */
-function recordOf(row: Row): AuditRecord {
+export function recordOf(row: Row): AuditRecord {
   return {
     seq: Number(row["seq"]),
     at: String(row["at"]),

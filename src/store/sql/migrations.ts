@@ -160,7 +160,7 @@ const migrations: readonly string[] = [
    create index runs_of_agent on runs (agent, created_at) where agent is not null;`,
   // Runs for different sites overlap; one without a scope has its whole cluster. Release 0.4.0 cannot read today's blueprints either.
   // “plans” has the changes of plans, which steps and events name by their digest. One with a “last_reader” expires with that run.
-  // The tables “usage_…” have the requests, bytes and storage of each site.
+  // The tables “usage_…” have the requests, bytes and storage of each site. The web console filters the audit log by its indexes.
   `alter table runs add column scope text;
    alter table runs add column holds_configuration integer not null default 0;
    alter table runs add column room text;
@@ -175,7 +175,11 @@ const migrations: readonly string[] = [
      node text not null, is_active integer not null, primary key (cluster, counter, began_at)) strict, without rowid;
    create table usage_storage (cluster text not null, site text not null, day integer not null, at integer not null,
      file_bytes integer, database_bytes integer, peak_bytes integer, peak_at integer,
-     primary key (cluster, site, day)) strict, without rowid;`,
+     primary key (cluster, site, day)) strict, without rowid;
+   create index audit_by_actor on audit (actor, seq);
+   create index audit_by_cluster on audit (cluster, seq);
+   create index audit_by_kind on audit (kind, seq);
+   create index audit_by_time on audit (at);`,
 ];
 
 /** Translates a migration for PostgreSQL, whose `integer` and `real` are smaller than SQLite's. */

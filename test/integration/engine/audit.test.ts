@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { AuditRecord } from "#core/run/audit.ts";
+import type { AuditQuery, AuditRecord } from "#core/run/audit.ts";
 import { canonicalJson, type Json } from "#core/util/json.ts";
 import { runCard } from "#core/cards/run-card.ts";
 import { freshDir, secondInstance, never, openTestEngine, testPlan, testPlaybook } from "#test/harness/engine.ts";
@@ -78,6 +78,38 @@ onBothStores(({ kind, location: newLocation }) => {
         ["bob", records.at(-3)?.at],
       ]),
     );
+    await close();
+  });
+
+  test("finds pages of records by person, cluster, kind and day", async () => {
+    const { engine, state, close } = await openTestEngine([twoSteps], { location: await newLocation() });
+    // More records than one statement searches. The chain is not verified here, so they need no hashes.
+    await state.store.run(
+      `with recursive numbers (n) as (select 1 union all select n + 1 from numbers where n < 20100)
+       insert into audit select n, case when n <= 7 and n <> 6 then '2020-01-01T23:59:59.999Z' else '2020-01-02T00:00:00.000Z' end,
+         case when n <= 2 or n % 200 = 0 then 'call' else 'step.finished' end, case when n = 2 then 'bob' else 'alice' end,
+         case when n <= 4 then 'old' end, '{}', '', '' from numbers`,
+    );
+    await state.store.run("update audit_head set seq = 20100");
+    const find = async (query: AuditQuery) => (await engine.audit.search(query)).records.map(({ seq }) => seq);
+
+    const pages = [await engine.audit.search({})];
+    for (let before = pages[0]?.older; before != null; before = pages.at(-1)?.older)
+      pages.push(await engine.audit.search({ before }));
+    expect(pages.map(({ records }) => records.length)).toEqual([50, 50, 2]);
+    const calls = Array.from({ length: 100 }, (_, at) => 20_000 - at * 200);
+    expect(pages.flatMap(({ records }) => records.map(({ seq }) => seq))).toEqual([...calls, 2, 1]);
+    expect(pages[0]?.choices).toEqual({ actor: ["alice", "bob"], cluster: ["old"], kind: ["call", "step.finished"] });
+
+    expect(await find({ actor: "bob" })).toEqual([2]);
+    expect(await find({ actor: "alice", cluster: "old", withSteps: true })).toEqual([4, 3, 1]);
+    // The clock went back after record 6.
+    expect(await find({ kind: "step.finished", until: "2020-01-01" })).toEqual([7, 5, 4, 3]);
+    expect(await find({ until: "2019-12-31" })).toEqual([]);
+    expect(await find({ until: "9999-12-31", cluster: "old" })).toEqual([2, 1]);
+    expect(await engine.audit.search({ withSteps: true, before: 51 })).toMatchObject({ older: null });
+    // The range of the first statement ends between the records 3 and 2.
+    expect(await find({ cluster: "old", withSteps: true, before: 20_003 })).toEqual([4, 3, 2, 1]);
     await close();
   });
 

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { normalizeOptions } from "#core/command/options.ts";
-import { readOptions } from "#core/command/parser.ts";
 import { command } from "#core/command/command.ts";
 import { formatFieldChange } from "#web-page/site-field-change.ts";
 import { HostedSite } from "#core/settings/hosted-site.ts";
@@ -19,24 +18,19 @@ const site = HostedSite.parse({
 const findField = (name: string) => listSiteFields(site).find((field) => field.name === name)!;
 
 test.for([
-  [
-    "domains",
-    "a.example.org\r\nc.example.org\r\n",
-    'domains="-b.example.org\n+c.example.org"',
-    "a.example.org\nc.example.org",
-  ],
-  ["domains", "b.example.org\na.example.org", 'domains="none\n', "b.example.org\na.example.org"],
-  ["cron", "# ours\n0 3 * * * php a.php", 'cron="-* * * * * php wp-cron.php\n+0 3', "0 3 * * * php a.php"],
-  ["cron", "", 'cron="-', ""],
-  ["build", "a; b", 'build="none\n', "a\nb"],
-  ["commands", 'clear: sh -c "a"', 'commands="-clear (reversible)', "clear: sh -c a"],
-  ["commands", "default", 'commands="default"', ""],
-  ["uploadMb", " ", 'uploadMb="default"', "default"],
-  ["uploadMb", "1GB", 'uploadMb="1GB"', "1024"],
+  ["domains", "a.example.org\r\nc.example.org\r\n", "-b.example.org\n+c.example.org", "a.example.org\nc.example.org"],
+  ["domains", "b.example.org\na.example.org", "none\n", "b.example.org\na.example.org"],
+  ["cron", "# ours\n0 3 * * * php a.php", "-* * * * * php wp-cron.php\n+0 3", "0 3 * * * php a.php"],
+  ["cron", "", "-", ""],
+  ["build", "a; b", "none\n", "a\nb"],
+  ["commands", 'clear: sh -c "a"', "-clear (reversible)", "clear: sh -c a"],
+  ["commands", "default", "default", ""],
+  ["uploadMb", " ", "default", "default"],
+  ["uploadMb", "1GB", "1GB", "1024"],
 ] as const)("the field %s with %j gives the site that text", ([name, typed, start, wanted]) => {
   const option = formatFieldChange(findField(name), typed) ?? "";
   expect(option.slice(0, start.length)).toBe(start);
-  const values = normalizeOptions(change, readOptions({ command: change, rest: `demo shop ${option}` }, ["demo"]));
+  const values = normalizeOptions(change, { cluster: "demo", site: "shop", [name]: option });
   expect(formatSiteOptions(withSiteOptions(site, siteChange.input.parse(values)))[name]).toBe(wanted);
 });
 

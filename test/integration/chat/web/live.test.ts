@@ -1,7 +1,7 @@
 // @module-tag ci
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { consoleCaller } from "#core/command/caller.ts";
-import type { ActionResult, RunSummary, PageState } from "#core/command/web-protocol.ts";
+import type { ActionResult, AuditRows, RunSummary, PageState, Problem } from "#core/command/web-protocol.ts";
 import { openWebHarness, type WebHarness } from "#test/harness/web/harness.ts";
 import { Visitor, type Answer } from "#test/harness/web/client.ts";
 
@@ -82,13 +82,48 @@ it("shows and allows only what a person's roles permit", async () => {
   expect(await press(dave, run, "Reject")).toMatchObject({ status: 403 });
   expect(await dave.post("/api/submit", { text: "/cluster build demo" })).toMatchObject({ status: 403 });
   expect(await dave.get("/api/audit")).toMatchObject({ status: 403 });
-  const audit = JSON.parse((await carol.get("/api/audit")).text);
-  expect(audit).toMatchObject({ ok: true, records: null, denial: expect.stringContaining("admin") });
-  expect(JSON.parse((await alice.get("/api/audit")).text)).toMatchObject({ verified: false, denial: null });
+  expect(await dave.get("/api/audit/records")).toMatchObject({ status: 403 });
+  expect(JSON.parse((await carol.get("/api/audit")).text)).toMatchObject({ ok: true, verified: false });
+  expect(await carol.get("/api/audit/records")).toMatchObject({ status: 403, text: expect.stringContaining("admin") });
+  expect(JSON.parse((await alice.get("/api/audit/records?actor=carol&kind=call.denied")).text).rows).toMatchObject([
+    { actor: "carol", details: expect.stringContaining("command: audit export") },
+  ]);
+  for (const query of ["until=yesterday", "before=-1", "before=1e99", "actor=%00"])
+    expect(await alice.get(`/api/audit/records?${query}`), query).toMatchObject({ status: 400 });
   const verified = { ok: true, verified: true, verdict: expect.stringContaining("unbroken") };
   expect(JSON.parse((await alice.get("/api/audit?verify")).text)).toMatchObject(verified);
   expect(await press(alice, run, "Reject")).toMatchObject({ status: 200 });
   await alice.until(ended(run.id));
+});
+
+it("names the fields that a refusal is about, and records which settings were set and which removed", async () => {
+  const alice = await signedIn("U0ALICE");
+  const readProblem = ({ text }: Answer): Problem => JSON.parse(text).problem ?? JSON.parse(text);
+  const submit = async (command: string, values: object) =>
+    readProblem(
+      await alice.post("/api/submit-form", { command, values: { cluster: "demo", site: "shop", ...values } }),
+    );
+  const save = (set: string, remove: string[] = []) => alice.post("/api/sites/demo/shop", { set, remove });
+  const refusals = [
+    [await submit("site pause", { duration: "soon" }), ["duration", "reason"]],
+    [await submit("site change", { uploadMb: "lots", phpWorkers: "-1" }), ["uploadMb", "phpWorkers"]],
+    [await submit("site change", { cron: "+often php a.php" }), ["cron"]],
+    [await submit("site change", { mainDomain: "other.example.org" }), ["mainDomain"]],
+    [await submit("site change", { site: "shpo" }), []],
+    [readProblem(await save("A=1\nno setting")), ["set"]],
+    [readProblem(await save("COMPOSER_AUTH=1")), ["set"]],
+    [readProblem(await save(`A=${"x".repeat(30_000)}`)), ["set"]],
+  ] as const;
+  for (const [{ text, fields }, names] of refusals)
+    expect(fields.map(({ name }) => name).toSorted(), text).toEqual(names.toSorted());
+
+  await save("PAYMENT_KEY=sk_live_0123456789");
+  await save("", ["PAYMENT_KEY"]);
+  const { rows }: AuditRows = JSON.parse((await alice.get("/api/audit/records?cluster=demo&kind=call")).text);
+  expect(rows.slice(0, 2).map(({ details }) => details)).toEqual([
+    "command: site settings · cluster: demo · removed: PAYMENT_KEY · site: shop · by: web:alice",
+    "command: site settings · cluster: demo · set: PAYMENT_KEY · site: shop · by: web:alice",
+  ]);
 });
 
 it("ends a session at once when the configuration no longer names the person", async () => {
@@ -190,4 +225,16 @@ it("lets people with access acknowledge a notice", async () => {
   expect(await press(carol, notice.id)).toMatchObject({ status: 200 });
   expect(await press(alice, notice.id)).toMatchObject({ status: 400 });
   await alice.until(({ notices }) => notices.length === 0);
+});
+
+it("gives the page a command without its secrets, to keep as a draft", async () => {
+  const alice = await signedIn("U0ALICE");
+  const started = await alice.submit("/site run demo shop secret=hunter2hunter2 write php a.php {secret}");
+  if (started?.kind !== "run") throw new Error(`no run: ${JSON.stringify(started)}`);
+  expect(started.lineWithoutSecrets).toMatch(/^\/site run demo shop write php a\.php \S+$/);
+  expect(started.lineWithoutSecrets).not.toContain("hunter2");
+  const again = await alice.submit(started.lineWithoutSecrets ?? "");
+  if (again?.kind !== "run") throw new Error(`no run: ${JSON.stringify(again)}`);
+  for (const { runId } of [started, again]) await alice.submit(`/runs cancel ${runId}`);
+  await alice.until(({ runs }) => runs.length === 0);
 });

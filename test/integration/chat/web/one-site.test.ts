@@ -85,6 +85,7 @@ test.for([
   const paths = [
     "audit",
     "audit?verify",
+    "audit/records",
     "sites/demo/zebra",
     "clusters/demo/1/picture.svg",
     `runs/${foreignRun}/picture.svg`,
