@@ -2,6 +2,7 @@ import { z } from "zod";
 import { respond, command } from "#core/command/command.ts";
 import { describeLock } from "#core/cards/run-queue-position.ts";
 import { pluralize } from "#core/util/format.ts";
+import { toPlain } from "#core/util/text.ts";
 
 export default command({
   name: "cluster list",
@@ -23,7 +24,7 @@ export default command({
       ok: true,
       verdict: pluralize(rows.length, "cluster"),
       table: { columns: ["cluster", "nodes"], rows },
-      ...(locks.length === 0 ? {} : { text: locks.map(describeLock).join("\n") }),
+      ...(locks.length === 0 ? {} : { text: toPlain(locks.map(describeLock)).join("\n") }),
       data: { clusters: sizes, locks: locks.map((lock) => ({ ...lock })) },
     });
   },

@@ -5,6 +5,7 @@ import { respond, command } from "#core/command/command.ts";
 import { shortId } from "#core/cards/run-summary.ts";
 import { noticeToJson, type Notice } from "#core/monitoring/notice.ts";
 import { formatAgo, formatDuration, pluralize, toSingleLine } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import { uniqueCommands } from "#playbooks/steps/inspection/inspection.ts";
 import { describeMute } from "./shared/mutes.ts";
 import { selectColumns, type Table } from "#core/cards/table.ts";
@@ -52,7 +53,7 @@ function toTable(rows: Table["rows"]): Table {
 }
 
 function row({ id, severity, title, count, firstAt, text }: Notice, now: number, number: number): string[] {
-  return [shortId(id), severity, title, String(count), formatAgo(now - firstAt), text, String(number)];
+  return [shortId(id), severity, title, String(count), formatAgo(now - firstAt), plainText(text), String(number)];
 }
 
 /** What helps with the first few notices, and to acknowledge what is listed. */

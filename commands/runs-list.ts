@@ -9,6 +9,7 @@ import { nameRunState, shortId } from "#core/cards/run-summary.ts";
 import { commandLineOf, formatFullCommand } from "#core/cards/run-queue-position.ts";
 import { runCard } from "#core/cards/run-card.ts";
 import { formatAgo, pluralize } from "#core/util/format.ts";
+import { toPlain } from "#core/util/text.ts";
 import { selectColumns, type Table } from "#core/cards/table.ts";
 
 export default command({
@@ -71,6 +72,6 @@ function toTable(rows: Table["rows"]): Table {
 function toRow(run: RunView, line: string, now: number, numbered: readonly RunView[]): string[] {
   const number = String(numbered.findIndex(({ id }) => id === run.id) + 1 || "");
   const age = formatAgo(now - Date.parse(run.finishedAt ?? run.queuedAt));
-  const { verdict, question } = runCard(run);
+  const { verdict, question } = toPlain(runCard(run));
   return [shortId(run.id), line, describeRequester(run), nameRunState(run), age, question?.text ?? verdict, number];
 }

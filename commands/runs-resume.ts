@@ -2,6 +2,7 @@ import { z } from "zod";
 import { command } from "#core/command/command.ts";
 import { RunId } from "#core/command/option.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { compose } from "#core/util/text.ts";
 import { isFinished, type RunView } from "#core/run/run-events.ts";
 import { shortId } from "#core/cards/run-summary.ts";
 import { commandLineOf } from "#core/cards/run-queue-position.ts";
@@ -32,7 +33,7 @@ function requireResumable(run: RunView): void {
   if (run.state !== "done" || run.result?.ok !== true) return;
   throw new OpsError({
     code: "run_ended_well",
-    message: `${commandLineOf(run)} was successful: ${run.result.verdict}`,
+    message: compose`${commandLineOf(run)} was successful: ${run.result.verdict}`,
     hint: `/runs retry ${short} runs it again.`,
   });
 }

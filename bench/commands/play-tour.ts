@@ -4,7 +4,7 @@ import type { Bot } from "#bot/bot.ts";
 import { commands } from "#config/registry/registry.ts";
 import type { SubmitResult } from "#core/command/bot-api.ts";
 import { findCommand } from "#core/command/parser.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { tickMs } from "#monitor/monitor.ts";
 import { ClientRefusal } from "#packages/fake-discord/src/refusal.ts";
@@ -57,7 +57,7 @@ export async function playTour(
   const type: Session["type"] = async (line, user = "alice") => {
     if (!isLineWanted(line)) return session.type(line, user);
     const send = await via.prepare(session, line, user);
-    let result = "" as Result | string;
+    let result = "" as PlainResult | string;
     const cost = await meter.measure(session.folder, async () => {
       result = await sendAndFinish(session.getBot(), send);
     });
@@ -93,13 +93,13 @@ async function connectChats({ getBot, clock }: Session): Promise<void> {
   clock.isEndless = (milliseconds) => milliseconds === visitEveryMs;
 }
 
-function describeOutcome(result: Result | string): Pick<Sample, "outcome" | "reason"> {
+function describeOutcome(result: PlainResult | string): Pick<Sample, "outcome" | "reason"> {
   if (typeof result === "string") return { outcome: "refused", reason: result };
   return result.ok ? { outcome: "done" } : { outcome: "failed", reason: result.verdict };
 }
 
 /** Watches what the interface makes of a line, and approves its run. Returns the result, or why it is refused. */
-async function sendAndFinish(bot: Bot, send: () => Promise<void>): Promise<Result | string> {
+async function sendAndFinish(bot: Bot, send: () => Promise<void>): Promise<PlainResult | string> {
   const { api } = bot;
   const usual = { ...api };
   const submitted = Promise.withResolvers<SubmitResult>();

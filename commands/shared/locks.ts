@@ -7,6 +7,7 @@ import { describeLock, commandLineOf } from "#core/cards/run-queue-position.ts";
 import { bookedRunToJson, describeBookedRun } from "#core/run/booked-runs.ts";
 import type { Services } from "#core/run/services.ts";
 import { pluralize } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
 import { describeReturn, listBookedReturns } from "#features/nights/temporary-servers.ts";
 
 const unlockCommand = (cluster: string | null): string => (cluster === null ? "/unfreeze" : `/unlock ${cluster}`);
@@ -34,7 +35,7 @@ export async function lockChanges(
   if (existing !== undefined) {
     throw new OpsError({
       code: "already_locked",
-      message: `${describeLock(existing)}.`,
+      message: compose`${describeLock(existing)}.`,
       state: "That lock was not changed.",
       hint: `${unlockCommand(cluster)} removes it.`,
     });
@@ -95,7 +96,7 @@ export async function unlockChanges(
   if (existing !== undefined && existing.actor !== context.actor && reason === undefined) {
     throw new OpsError({
       code: "needs_reason",
-      message: `${describeLock(existing)}.`,
+      message: compose`${describeLock(existing)}.`,
       state: "The lock was not changed.",
       hint: `Ask ${existing.actor}, or give a reason: ${unlockCommand(cluster)} REASON…`,
     });
@@ -106,5 +107,8 @@ export async function unlockChanges(
     throw new OpsError({ code: "not_locked", message });
   }
   const why = reason === undefined ? "" : ` ${context.actor} unlocked it: ${reason}`;
-  return respond({ ok: true, verdict: `Unlocked; queued changes start now. Before: ${describeLock(removed)}.${why}` });
+  return respond({
+    ok: true,
+    verdict: compose`Unlocked; queued changes start now. Before: ${describeLock(removed)}.${why}`,
+  });
 }

@@ -1,6 +1,7 @@
 import { addServerForLoad } from "../nights/steps/add-server.ts";
 import { quietMs } from "../nights/steps/prove-task.ts";
 import { formatDuration } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
 import { planScale } from "./steps/plan-scale.ts";
 import { MistakeError } from "#core/command/mistake-error.ts";
 import type { Services } from "#core/run/services.ts";
@@ -34,7 +35,7 @@ export const clusterGrow = playbook({
   async plan(context, { cluster, count: wanted }) {
     const count = await findCount(context.services, cluster, wanted);
     const plan = await planScale(context, cluster, count);
-    const summary = `${plan.summary} It is temporary: Nonet deletes it without asking, in the daytime, once the others could have carried the load for ${formatDuration(quietMs)}.`;
+    const summary = compose`${plan.summary} It is temporary: Nonet deletes it without asking, in the daytime, once the others could have carried the load for ${formatDuration(quietMs)}.`;
     return { ...plan, summary, input: { cluster, count } };
   },
   run(run, { cluster, count }) {

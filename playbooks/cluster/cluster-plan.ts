@@ -2,6 +2,7 @@ import { completePlan, isEmptyPlan, Plan, describePlan } from "#core/run/plan.ts
 import { playbook } from "#core/run/playbook.ts";
 import { shortenPlan } from "#core/run/shorten-plan.ts";
 import { pluralize } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import { build } from "./cluster-build.ts";
 import { planBuild } from "./steps/plan-build.ts";
 import { describeImpact } from "#core/cards/impact.ts";
@@ -44,7 +45,7 @@ export const plan = playbook({
     const { lines, minor } = summarizePlan(plan);
     return {
       ...result,
-      text: joinLines(`Impact: ${describeImpact({ losses: [], ...plan })}`, ...lines, ...minor),
+      text: joinLines(`Impact: ${plainText(describeImpact({ losses: [], ...plan }))}`, ...lines, ...minor),
       diff: formatPlanDiff(plan),
       next: [{ command: `/cluster build ${name}`, label: "Build" }],
     };

@@ -11,6 +11,7 @@ import { formatPrice } from "#core/cards/plan-lines.ts";
 import { loadBlueprint, loadCluster, loadNode } from "../steps/load-cluster.ts";
 import { nameSome, endSentence, formatDateTime, joinWithAnd } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
 import { findConsent, type Consent } from "#features/nights/consent.ts";
 import { unattendedActor, permitCheck } from "#features/nights/records.ts";
 import { forgetBookings } from "#features/nights/temporary-servers.ts";
@@ -49,7 +50,7 @@ export const nightsScaleBack = defineUnattendedPlaybook("scale-back", async (run
     if (!isLeft) await forgetBookings(services, name, [web]);
     return { sentence: isLeft ? `${web} is still there.` : `${web} costs nothing any more.` };
   });
-  return { ...result, verdict: `The time booked for ${web} is over. ${result.verdict}` };
+  return { ...result, verdict: compose`The time booked for ${web} is over. ${result.verdict}` };
 });
 
 export const nightsUpgrade = defineUnattendedPlaybook("upgrade", (run, name) => installPendingUpdates(run, name, true));

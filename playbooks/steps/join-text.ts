@@ -1,11 +1,15 @@
-/** A piece of text, or a falsy value that is left out: `isNew && "It is new."`. */
-type TextPart = string | false | null | undefined;
+import { joinText, type Text, type TextLike } from "#core/util/text.ts";
+
+/** A falsy value that is left out: `isNew && "It is new."`. */
+type Absent = false | null | undefined;
 
 /** Lists the parts that are not empty. */
-export const listSentences = (...parts: readonly TextPart[]): string[] => parts.flatMap((part) => part || []);
+export const listSentences = <T extends readonly (Text | Absent)[]>(...parts: T): TextLike<T[number]>[] =>
+  parts.filter(Boolean) as TextLike<T[number]>[];
 
 /** Joins the parts that are not empty into one paragraph. */
-export const joinSentences = (...parts: readonly TextPart[]): string => parts.filter(Boolean).join(" ");
+export const joinSentences = <T extends readonly (Text | Absent)[]>(...parts: T): TextLike<T[number]> =>
+  joinText<T[number]>(parts);
 
 /** Joins the parts that are not empty, one on each line. */
-export const joinLines = (...parts: readonly TextPart[]): string => parts.filter(Boolean).join("\n");
+export const joinLines = (...parts: readonly (string | Absent)[]): string => parts.filter(Boolean).join("\n");

@@ -5,6 +5,7 @@ import { helpCommandIn } from "#core/command/help.ts";
 import { describeGuesses, suggestGuesses, suggestHelp, type MistakeContext } from "#core/command/mistake.ts";
 import { clusterOptions, type Command } from "#core/command/command.ts";
 import { describeFailure, toFailure } from "#core/util/errors.ts";
+import { plainText, toPlain } from "#core/util/text.ts";
 import { MistakeError } from "#core/command/mistake-error.ts";
 import type { Result } from "#core/run/playbook.ts";
 import type { BotApiContext } from "./context.ts";
@@ -55,7 +56,9 @@ export function answerMistake(error: unknown, caller: Caller): SubmitResult {
 /** Asks only the caller what was meant. A next step would only repeat the commands that the question has, or offer help. */
 export function askPrivately(title: string, result: Result): Extract<SubmitResult, { kind: "answer" }> {
   const card = resultCard(title, result);
-  const isSaid = result.next?.every(({ command }) => result.verdict.includes(command) || command.startsWith("/help "));
+  const isSaid = result.next?.every(
+    ({ command }) => plainText(result.verdict).includes(command) || command.startsWith("/help "),
+  );
   const nextStep = isSaid === true ? null : card.nextStep;
-  return { kind: "answer", card: { ...card, state: "asking", nextStep }, result, shared: false };
+  return { kind: "answer", card: { ...card, state: "asking", nextStep }, result: toPlain(result), shared: false };
 }

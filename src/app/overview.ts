@@ -10,6 +10,7 @@ import { getCommand, findRun, type BotApiContext } from "./context.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { maySeeDetails, viewNotices, viewRun } from "./visible-runs.ts";
 import { listSiteActions, listVisibleSites, maySeeCluster, mayUseOnSite } from "./visible-sites.ts";
+import { plainText } from "#core/util/text.ts";
 
 /** Each site is one condition of a query. */
 const maxOwnSites = 50;
@@ -100,7 +101,13 @@ function statusOf(
   { id, finishedAt, queuedAt }: RunView,
   { ok, verdict, drawing }: Result,
 ): Omit<LastStatus, "backups"> {
-  return { at: Date.parse(finishedAt ?? queuedAt), ok, verdict, drawing: drawing ?? null, runId: id };
+  return {
+    at: Date.parse(finishedAt ?? queuedAt),
+    ok,
+    verdict: plainText(verdict),
+    drawing: drawing ?? null,
+    runId: id,
+  };
 }
 
 /** See `BotApi.getRun`. */

@@ -17,6 +17,7 @@ import { resultOf } from "#core/cards/run-result.ts";
 import type { ChannelRef } from "#core/command/channel-ref.ts";
 import { isFinished, type RunView } from "#core/run/run-events.ts";
 import { includesVisibility } from "#core/run/visibility.ts";
+import { plainText, toPlain } from "#core/util/text.ts";
 
 /** The title of an answer: the command line, with `/help` spelled as in the caller's chat. */
 export const formatAnswerTitle = ({ line, caller }: TypedCommand): string =>
@@ -31,7 +32,7 @@ export function renderAnswer(
 ): SubmitResult {
   const answer = qualifySuggestions(context, typed.command, result);
   const card = { ...resultCard(formatAnswerTitle(typed), answer), facts: isShared ? [["by", actor] as const] : [] };
-  return { kind: "answer", card, result: answer, shared: isShared };
+  return { kind: "answer", card, result: toPlain(answer), shared: isShared };
 }
 
 /**
@@ -78,7 +79,12 @@ async function mayShowCard(
 /** The buttons of a run work only under its own card. */
 function answerPrivately(run: RunView): SubmitResult {
   const card = { ...runCard(run), actions: [] };
-  return { kind: "answer", card, result: resultOf(run) ?? { ok: true, verdict: card.verdict }, shared: false };
+  return {
+    kind: "answer",
+    card,
+    result: resultOf(run) ?? { ok: true, verdict: plainText(card.verdict) },
+    shared: false,
+  };
 }
 
 /** Makes the suggestions of a built-in command name built-in commands, even where an extension has taken their name. */

@@ -15,6 +15,7 @@ import { forInput } from "#core/run/playbook.ts";
 import type { StartTime } from "#core/run/run-events.ts";
 import { attempt } from "#core/util/attempt.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
+import { plainText } from "#core/util/text.ts";
 import { createCommandContext, startRun } from "./command-context.ts";
 import { addStartTime, readCommandInput } from "./command-input.ts";
 import type { BotApiContext } from "./context.ts";
@@ -172,7 +173,7 @@ async function runAtOnce(
   if (outcome.kind === "run") return outcome;
   // The announcement names only the clusters: other options may hold what is not for everybody.
   const action = ["used", `/${command.name}`, ...(clustersOf({ kind: "use", command, input }) ?? [])].join(" ");
-  await announceChange(context, { ...audience, actor, action, text: outcome.result.verdict });
+  await announceChange(context, { ...audience, actor, action, text: plainText(outcome.result.verdict) });
   return { ...outcome, isShared };
 }
 

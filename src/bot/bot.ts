@@ -8,6 +8,7 @@ import { createNoticeRouting } from "#chat/substitute-routes.ts";
 import { lazyCloud } from "#cloud/lazy-cloud.ts";
 import type { BotApi } from "#core/command/bot-api.ts";
 import { sha256 } from "#core/util/hash.ts";
+import { plainText } from "#core/util/text.ts";
 import { describeClosedChannel, type NoticeInput } from "#core/monitoring/notice.ts";
 import { platformOf, type ChannelRef } from "#core/command/channel-ref.ts";
 import type { Services } from "#core/run/services.ts";
@@ -207,7 +208,7 @@ async function serve(parts: BotParts): Promise<Bot> {
 /** A store that is full must not keep the bot from starting. */
 async function raiseStartNotices({ startNotices, engine, telemetry: { log } }: BotParts): Promise<void> {
   for (const notice of startNotices) {
-    log.warn(`${notice.title}. ${notice.text}`);
+    log.warn(`${notice.title}. ${plainText(notice.text)}`);
     await engine.notices.raise(notice).catch((error: unknown) => log.error({ err: error }, "a notice was lost"));
   }
 }

@@ -5,6 +5,7 @@ import type { Table } from "#core/cards/table.ts";
 import { parseActionId } from "#core/command/action.ts";
 import { layoutTable } from "./table-layout.ts";
 import { formatElapsed } from "#core/util/format.ts";
+import { plainText, toPlain } from "#core/util/text.ts";
 import { displayWidth, padToWidth, toTerminalText, truncateToWidth } from "./text-width.ts";
 
 /** Properties of a terminal. */
@@ -38,7 +39,8 @@ function chooseMark({ state, sign, question }: Card): (typeof stateSymbols)[Card
  * Renders a card as lines that fit the terminal: what it is about, the result and the next step come first, a question comes
  * last, above its prompt. Pictures add no facts, so they are left out, as are the steps of a success.
  */
-export function cardLines(card: Card, style: TerminalStyle): string[] {
+export function cardLines(shown: Card, style: TerminalStyle): string[] {
+  const card = toPlain(shown);
   const paint = painter(style);
   const hasSucceeded = card.state === "done" || (card.state === "asking" && card.endedAt !== null);
   const steps = card.checklist.filter(({ state }) => !hasSucceeded || state === "failed");
@@ -77,7 +79,7 @@ const diffColor = (line: string) => Object.entries(diffColors).find(([sign]) => 
 
 /** Renders a question, never truncated: people must see all of what they approve. */
 export function questionLines(question: CardQuestion, { width }: TerminalStyle): string[] {
-  const { effect, fields, notes, changes, details, explanation = [] } = question;
+  const { effect, fields, notes, changes, details, explanation = [] } = toPlain(question);
   const hang = (label: string, text: string) =>
     wrap(text, width - 4 - label.length).map((line, at) => (at === 0 ? label : " ".repeat(label.length)) + line);
   const lines = [
@@ -100,7 +102,7 @@ export function stepLine(step: CardStep, style: TerminalStyle): string {
   const usual = step.state === "running" && step.usualMs !== null ? ` of about ${formatElapsed(step.usualMs)}` : "";
   const title = padToWidth(truncateToWidth(step.title, 34), 34);
   const room = style.width - 34 - displayWidth(time + usual) - 7;
-  return `  ${paint(color, mark)} ${title} ${padToWidth(truncateToWidth(step.sentence, room), room)} ${paint("gray", time + usual)}`.trimEnd();
+  return `  ${paint(color, mark)} ${title} ${padToWidth(truncateToWidth(plainText(step.sentence), room), room)} ${paint("gray", time + usual)}`.trimEnd();
 }
 
 /** Lines per cell in a table that is shown row by row. */

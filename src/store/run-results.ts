@@ -4,6 +4,7 @@ import type { RunOrigin } from "#core/run/run-events.ts";
 import type { Result } from "#core/run/playbook.ts";
 import type { RunResults, StoredResult } from "#core/run/run-results.ts";
 import type { Store } from "./sql/store.ts";
+import { toPlain } from "#core/util/text.ts";
 
 /** Most readers stop at the first result. */
 const pageSize = 5;
@@ -53,7 +54,7 @@ export function createRunResults(store: Store): RunResults {
         const rows = await store.all(selectPage, [playbook, qualifyName(playbook), cluster, before, cluster]);
         for (const row of rows) {
           const { result } = JSON.parse(String(row["json"])) as { readonly result: Result };
-          yield { runId: String(row["id"]), endedAt: Date.parse(String(row["at"])), result };
+          yield { runId: String(row["id"]), endedAt: Date.parse(String(row["at"])), result: toPlain(result) };
           before = String(row["created_at"]);
         }
         if (rows.length < pageSize) return;

@@ -2,6 +2,7 @@ import { describeAlone } from "#core/run/approval.ts";
 import { describeQueuePosition } from "#core/cards/run-queue-position.ts";
 import { describeFailure, type Failure } from "#core/util/errors.ts";
 import { pluralize } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import type { RunEvent } from "#core/run/run-events.ts";
 import type { Log } from "./log.ts";
 import type { Observer } from "./observe.ts";
@@ -43,7 +44,7 @@ function describeEvent(event: RunEvent): string {
     case "run.started":
       return event.resumed ? "The run continues after an interruption." : "The run started.";
     case "run.waiting":
-      return describeQueuePosition(event);
+      return plainText(describeQueuePosition(event));
     case "run.stopping":
       return `${event.actor} cancelled the run; it stops at the next safe point.`;
     case "run.finished":
@@ -52,11 +53,11 @@ function describeEvent(event: RunEvent): string {
       return `${event.title}: started.`;
     case "step.said":
     case "step.finished":
-      return event.sentence;
+      return plainText(event.sentence);
     case "step.failed":
       return describeFailure(event.failure);
     case "approval.requested":
-      return `Waiting for approval: ${event.approval.plan?.summary ?? event.approval.question?.question ?? ""}`;
+      return `Waiting for approval: ${plainText(event.approval.plan?.summary ?? event.approval.question?.question ?? "")}`;
     case "approval.decided":
       return event.actor === null ? "The approval expired." : `Decision by ${event.actor}: ${event.verdict}.`;
     case "approval.voted":
@@ -72,6 +73,6 @@ function describeEvent(event: RunEvent): string {
 
 function describeEnd(event: Extract<RunEvent, { kind: "run.finished" }>): string {
   const { outcome, result, failure, changed, seconds } = event;
-  const why = failure === null ? (result?.verdict ?? "") : describeFailure(failure);
+  const why = failure === null ? plainText(result?.verdict ?? "") : describeFailure(failure);
   return `The run finished: ${outcome}, ${pluralize(changed, "change")}, ${seconds.toFixed(1)} s. ${why}`.trim();
 }

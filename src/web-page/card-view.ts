@@ -5,7 +5,8 @@ import type { Table } from "../core/cards/table.ts";
 import type { PictureRef } from "../core/command/web-protocol.ts";
 import { buttons } from "./buttons.ts";
 import { now } from "./model.ts";
-import { formatElapsed, localizeTimes } from "./time.ts";
+import { formatElapsed } from "./time.ts";
+import { renderText } from "./text.ts";
 import { withSessionKey } from "./session-key.ts";
 
 const marks: Record<CardState, readonly [symbol: string, text: string]> = {
@@ -35,9 +36,9 @@ export function cardView(card: Card, on: string | null, picture: PictureRef | nu
   const isTimeline = picture?.isTimeline === true;
   return html`
     <div aria-live="polite">
-      ${card.impact === undefined ? nothing : html`<p class="verdict">${card.impact}</p>`}
-      ${card.verdict === "" ? nothing : html`<p class=${verdictClass}>${localizeTimes(card.verdict)}</p>`}
-      ${card.nextStep === null ? nothing : html`<p>${localizeTimes(card.nextStep)}</p>`}
+      ${card.impact === undefined ? nothing : html`<p class="verdict">${renderText(card.impact)}</p>`}
+      ${card.verdict === "" ? nothing : html`<p class=${verdictClass}>${renderText(card.verdict)}</p>`}
+      ${card.nextStep === null ? nothing : html`<p>${renderText(card.nextStep)}</p>`}
       ${card.question === null ? nothing : questionView(card.question)}
     </div>
     ${card.question === null || card.question.details.length === 0 ? nothing : diffView(card.question.details)}
@@ -53,7 +54,7 @@ export function cardView(card: Card, on: string | null, picture: PictureRef | nu
 /** What stands above the buttons: short enough that a phone shows both at once. */
 function questionView({ effect, fields }: CardQuestion): TemplateResult {
   return html`<div class="question">
-    <p class="verdict">${localizeTimes(effect)}</p>
+    <p class="verdict">${renderText(effect)}</p>
     ${factsView(fields)}
   </div>`;
 }
@@ -61,7 +62,7 @@ function questionView({ effect, fields }: CardQuestion): TemplateResult {
 /** Notes come first, next to the buttons, because they may hold warnings. */
 function explanationView({ notes, changes, explanation = [] }: CardQuestion): TemplateResult {
   return html`<div aria-live="polite">
-    ${notes === "" ? nothing : html`<p>${localizeTimes(notes)}</p>`}
+    ${notes === "" ? nothing : html`<p>${renderText(notes)}</p>`}
     ${
       changes.length === 0
         ? nothing
@@ -89,7 +90,7 @@ function factsView(facts: Card["facts"]): TemplateResult | typeof nothing {
       ([name, value]) =>
         html`<div>
           <dt>${name}</dt>
-          <dd>${localizeTimes(value)}</dd>
+          <dd>${renderText(value)}</dd>
         </div>`,
     )}
   </dl>`;
@@ -105,7 +106,7 @@ function checklist(steps: readonly CardStep[]): TemplateResult {
 export function stepView(step: CardStep): TemplateResult {
   return html`<li class="${step.state}">
     ${stateMark(step.state)}
-    <span class="what">${step.title} <span>${step.sentence}</span></span> ${stepTime(step)}
+    <span class="what">${step.title} <span>${renderText(step.sentence)}</span></span> ${stepTime(step)}
   </li>`;
 }
 

@@ -5,7 +5,9 @@ import { submit } from "./actions.ts";
 import { cardView, stateMark, pictureView, stepView } from "./card-view.ts";
 import { model, now } from "./model.ts";
 import { sitesView } from "./sites-view.ts";
-import { formatAgo, formatElapsed, localizeTimes } from "./time.ts";
+import { formatAgo, formatElapsed } from "./time.ts";
+import { renderText } from "./text.ts";
+import type { Text } from "../core/util/text.ts";
 
 /** Clusters, runs, notices and locks. The wall has no controls, and shows notices beside the clusters. */
 export function overview(state: PageState, isWall: boolean): TemplateResult {
@@ -62,11 +64,11 @@ function section<T extends { readonly id: string } | { readonly name: string }>(
   </section>`;
 }
 
-const lockList = (locks: readonly string[]): TemplateResult =>
+const lockList = (locks: readonly Text[]): TemplateResult =>
   html`<section>
     <h2>Locks</h2>
     <ul>
-      ${locks.map((lock) => html`<li>${localizeTimes(lock)}</li>`)}
+      ${locks.map((lock) => html`<li>${renderText(lock)}</li>`)}
     </ul>
   </section>`;
 
@@ -79,7 +81,7 @@ function waitingRun(run: RunSummary, isWall: boolean): TemplateResult {
     <p class="who">requested by ${run.actor}</p>
     ${
       isWall
-        ? html`<p class="question">${localizeTimes(run.card.question?.text ?? "")}</p>`
+        ? html`<p class="question">${renderText(run.card.question?.text ?? "")}</p>`
         : cardView({ ...run.card, checklist: [] }, run.id)
     }
   </article>`;
@@ -99,7 +101,7 @@ function clusterView({ name, look: check }: ClusterSummary, { runs }: PageState,
     ${
       check === null
         ? html`<p class="verdict">Not checked yet.</p>`
-        : html`<p class="verdict ${state}">${localizeTimes(check.verdict)}</p>
+        : html`<p class="verdict ${state}">${renderText(check.verdict)}</p>
             ${pictureView(check.picture)} ${check.backups === null ? nothing : backupsView(check.backups)}
             <p class="who">${checkTime(check, isWall)}</p>`
     }
@@ -108,7 +110,7 @@ function clusterView({ name, look: check }: ClusterSummary, { runs }: PageState,
 }
 
 const backupsView = ({ ok, text }: NonNullable<NonNullable<ClusterSummary["look"]>["backups"]>): TemplateResult =>
-  html`<p class="${ok ? "who" : "verdict failed"}">Backups: ${localizeTimes(text)}.</p>`;
+  html`<p class="${ok ? "who" : "verdict failed"}">Backups: ${renderText(text)}.</p>`;
 
 function checkTime({ at, runId }: NonNullable<ClusterSummary["look"]>, isWall: boolean): TemplateResult {
   const text = `checked ${formatAgo(now() - at)}`;
@@ -134,7 +136,7 @@ function activeRun(run: RunSummary, isWall: boolean): TemplateResult {
   return html`<article class="card ${card.state}">
     <h3>${stateMark(card.state, card.question !== null)} ${runTitle(run, isWall)}</h3>
     <p class="who">by ${actor}${elapsed}${done === 0 ? "" : `, ${done} steps done`}</p>
-    ${card.verdict === "" ? nothing : html`<p>${localizeTimes(card.verdict)}</p>`}
+    ${card.verdict === "" ? nothing : html`<p>${renderText(card.verdict)}</p>`}
     <ol class="steps" aria-label="Current steps">
       ${card.checklist.map(stepView)}
     </ol>
@@ -153,7 +155,7 @@ export function finishedRuns(runs: readonly RunSummary[], title: string): Templa
         (run) =>
           html`<li>
             ${stateMark(run.card.state, run.card.question !== null)} ${runTitle(run)}
-            <span class="says">${localizeTimes(run.card.verdict)}</span>
+            <span class="says">${renderText(run.card.verdict)}</span>
             <span class="who">${run.actor}, ${formatAgo(now() - (run.card.endedAt ?? now()))}</span>
           </li>`,
       )}

@@ -6,6 +6,7 @@ import { fetchJson } from "./api.ts";
 import { cardView } from "./card-view.ts";
 import { model, now } from "./model.ts";
 import { formatAgo } from "./time.ts";
+import { readText } from "./text.ts";
 
 let runId: string | null = null;
 let problem: string | null = null;
@@ -15,7 +16,7 @@ export async function startSiteStatus({ cluster, site }: SiteRef): Promise<strin
   try {
     const result = await fetchJson<ActionResult>("/api/submit", { text: `/nonet-site status ${cluster} ${site}` });
     if (result?.kind === "run") runId = result.runId;
-    if (result?.kind === "answer") problem = result.card.verdict;
+    if (result?.kind === "answer") problem = readText(result.card.verdict);
   } catch (error) {
     problem = messageOf(error);
   }

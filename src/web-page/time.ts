@@ -19,15 +19,3 @@ export function formatAgo(milliseconds: number): string {
 
 /** `14:03:20` in the time zone of the browser. */
 export const formatClockTime = (at: number): string => new Date(at).toLocaleTimeString("en-GB");
-
-/** Shows the times in a text (`14:05 UTC`, `2026-01-01 14:05 UTC`) in the time zone of the browser, as chats do. */
-export const localizeTimes = (text: string): string =>
-  text.replaceAll(
-    /(?<!\d)(\d{4}-\d\d-\d\d )?((?:[01]\d|2[0-3]):[0-5]\d) UTC\b/g,
-    (written, date: string | undefined, time: string) => {
-      const at = new Date(`${date?.trim() ?? new Date().toISOString().slice(0, 10)}T${time}Z`);
-      if (Number.isNaN(at.getTime())) return written;
-      const local = at.toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" });
-      return date === undefined ? local : `${at.toLocaleDateString("sv-SE")} ${local}`;
-    },
-  );

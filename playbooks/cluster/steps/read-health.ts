@@ -18,6 +18,7 @@ import { findSiteHelp } from "#features/hosting/availability/checks/site-alerts.
 import { observeWithSites } from "#features/hosting/availability/checks/survey-sites.ts";
 import { listOpenProblems, type ActiveAlert, type CheckRound } from "#core/monitoring/monitoring.ts";
 import { formatDuration, formatUtcTime } from "#core/util/format.ts";
+import { toPlain } from "#core/util/text.ts";
 import { nodeRowKey, ConsistencyRow, createRow, type ClusterObservation } from "#cluster/observation/observation.ts";
 import { diskSpaceRows, helpfulCommands, leftOutRows } from "#cluster/health/alerts/consistency.ts";
 import { checkRegion } from "#cluster/health/region/check-region.ts";
@@ -103,7 +104,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
   const value = {
     rows,
     verdict: summarizeFindings(all).replace(/^\w+/, (word) => `${word}${since}`),
-    locks: locks.map(describeLock),
+    locks: toPlain(locks.map(describeLock)),
     booked,
     drawing,
     glance: nodeTable(drawing, observation.observations),

@@ -8,6 +8,7 @@ import { nameSome, formatDuration } from "#core/util/format.ts";
 import { planScaling } from "#playbooks/cluster/steps/plan-scale.ts";
 import { observeValue } from "#cluster/observation/query-node.ts";
 import { hourMs, minuteMs } from "#core/util/time-units.ts";
+import { plainText } from "#core/util/text.ts";
 import { inDoubt, proveHealthy, proven, proveOff, type TaskEvidence } from "#features/nights/checks/proofs.ts";
 import { findReasonToKeep, spareMs } from "#features/nights/checks/spare-server.ts";
 import type { PlanContext } from "#core/run/playbook.ts";
@@ -77,7 +78,7 @@ async function proveUpgrade(context: PlanContext, cluster: Cluster): Promise<Tas
   const plan = await observeValue(context, () => planUpgrade(context, cluster.blueprint.name));
   if (!plan.known) return inDoubt(plan.why);
   if (plan.value.changes?.length === 0) return inDoubt("it is not needed any more");
-  return proven(...health.evidence, splitSentence(plan.value.summary)[0]);
+  return proven(...health.evidence, plainText(splitSentence(plan.value.summary)[0]));
 }
 
 async function proveGrow(context: PlanContext, cluster: Cluster, node: string): Promise<TaskEvidence> {

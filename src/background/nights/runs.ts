@@ -6,6 +6,7 @@ import { z } from "zod";
 import { type RunView, isFinished } from "#core/run/run-events.ts";
 import { countRunsLeft } from "./limits.ts";
 import { dayMs } from "#core/util/time-units.ts";
+import { plainText } from "#core/util/text.ts";
 import type { Consent } from "#features/nights/consent.ts";
 import {
   type NightLog,
@@ -149,7 +150,7 @@ function judgeRun(view: RunView): UnattendedRun["outcome"] {
 }
 
 function describeEnd({ result, failure }: RunView): string {
-  if (result !== null) return result.verdict;
+  if (result !== null) return plainText(result.verdict);
   return failure === null ? "It was cancelled" : summarizeFailure(failure);
 }
 

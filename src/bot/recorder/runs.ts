@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { Table } from "#core/cards/table.ts";
 import type { RunEvent } from "#core/run/run-events.ts";
+import { plainText, toPlain } from "#core/util/text.ts";
 
 /** The playbooks of a trial at Linode. They speak of machines, whereas others may quote the data of sites. */
 const recordedPlaybooks = new Set(["build", "cluster drill", "destroy"]);
@@ -51,11 +52,12 @@ function updateRun(run: RecordedRun, event: RunEvent): RecordedRun {
     const others = run.steps.filter(({ name }) => name !== event.name);
     return { ...run, steps: [...others, { name: event.name, at: event.at, seconds: null, sentences: [] }] };
   }
-  if (event.kind === "step.said" && event.isFinding === true) return addSentence(event.name, event.sentence, null);
-  if (event.kind === "step.finished") return addSentence(event.name, event.sentence, event.seconds);
+  if (event.kind === "step.said" && event.isFinding === true)
+    return addSentence(event.name, plainText(event.sentence), null);
+  if (event.kind === "step.finished") return addSentence(event.name, plainText(event.sentence), event.seconds);
   if (event.kind === "step.failed") return addSentence(event.name, `Failed: ${event.failure.code}.`, event.seconds);
   if (event.kind !== "run.finished") return run;
-  const { result, seconds } = event;
+  const { result, seconds } = toPlain(event);
   const outcome = result?.ok === false ? "not ok" : event.outcome;
   return { ...run, end: { outcome, seconds, verdict: result?.verdict ?? null, table: result?.table ?? null } };
 }

@@ -1,6 +1,6 @@
 /** Asks for the approvals of one command that was typed in a shell. No way of leaving keeps a run waiting that it has started. */
 import { createInterface } from "node:readline/promises";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { describeFailure, toFailure } from "#core/util/errors.ts";
 import { toTerminalText } from "#render/text-width.ts";
 import { request, submit, type CommandOutcome } from "./client.ts";
@@ -49,7 +49,7 @@ export async function submitInTerminal(
     process.kill(process.pid, signal);
   }
 
-  async function ask(card: Card, closed: AbortSignal): Promise<void> {
+  async function ask(card: PlainCard, closed: AbortSignal): Promise<void> {
     if (closed.aborted || latest === undefined) return;
     hasAsked = true;
     const { signal: left } = (openQuestion = new AbortController());

@@ -1,25 +1,25 @@
 import { connect, type Socket } from "node:net";
 import { formatCommandLine } from "#core/command/command-line.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { OpsError, toFailure, type Failure } from "#core/util/errors.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { receive, send, type CardResponse, type Request, type Response, type ConsoleUser } from "./protocol.ts";
 
 /** The result of a command. `runId` is `null` when it started no run. */
 export interface CommandOutcome {
-  readonly card: Card;
-  readonly result: Result;
+  readonly card: PlainCard;
+  readonly result: PlainResult;
   readonly runId: string | null;
 }
 
 /** Shows the progress of a command and answers its questions. */
 export interface ProgressHandler {
-  card(card: Card, response: CardResponse): void;
+  card(card: PlainCard, response: CardResponse): void;
   /**
    * Asks the user a run's question. Resolves with the typed answer, or with `null` to leave the question open. `closed` is
    * aborted when the question was answered elsewhere or has expired.
    */
-  ask(card: Card, closed: AbortSignal): Promise<string | null>;
+  ask(card: PlainCard, closed: AbortSignal): Promise<string | null>;
   /** Says why an answer does not count; the question is asked again. Without it, the command ends with that error. */
   explain?(failure: Failure): void;
 }
@@ -106,7 +106,7 @@ export async function submit(
 }
 
 async function askUntilAnswered(
-  card: Card,
+  card: PlainCard,
   closed: AbortSignal,
   onProgress: ProgressHandler,
   decide: (word: string) => Promise<unknown>,

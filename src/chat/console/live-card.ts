@@ -1,4 +1,4 @@
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { cardLines, questionLines, stepLine } from "#render/terminal.ts";
 import { toTerminalText } from "#render/text-width.ts";
 
@@ -20,13 +20,13 @@ interface PromptLine {
 
 /** A card that is updated in place. */
 export interface LiveCard {
-  show(card: Card): void;
+  show(card: PlainCard): void;
   /** Keeps a prompt below the card. */
   keepPrompt(prompt: PromptLine): void;
   /** Removes the prompt. The next update erases the `lines` it has left on the screen. */
   dropPrompt(lines: number): void;
   /** Draws the final state; with `null`, the screen stays as it is. */
-  end(card: Card | null): void;
+  end(card: PlainCard | null): void;
 }
 
 /** Redraws the card in place on a terminal; otherwise prints one line for each finished step. */
@@ -36,9 +36,9 @@ export function liveCard(screen: Screen): LiveCard {
 
 function terminalCard(screen: Screen): LiveCard {
   let shownLines = 0;
-  let current: Card | undefined;
+  let current: PlainCard | undefined;
   let prompt: PromptLine | undefined;
-  const draw = (card: Card, isFinal: boolean) => {
+  const draw = (card: PlainCard, isFinal: boolean) => {
     const rows = prompt?.rows() ?? 0;
     const lines = cardLines(card, { width: screen.columns, color: true, now: Date.now() });
     // Lines that have scrolled off the screen cannot be redrawn, so only the end is shown.
@@ -77,7 +77,7 @@ function plainCard(screen: Screen): LiveCard {
   let hasTitle = false;
   let question: string | null = null;
   let queuePosition = "";
-  const show = (card: Card) => {
+  const show = (card: PlainCard) => {
     if (!hasTitle) screen.write(`${toTerminalText(card.title)}\n`);
     hasTitle = true;
     for (const step of card.checklist) {

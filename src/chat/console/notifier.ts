@@ -1,6 +1,7 @@
 import { noticeCard } from "#core/cards/notice-card.ts";
 import type { Notice } from "#core/monitoring/notice.ts";
 import { UndeliverableError, type Delivery, type Notifier } from "#core/run/notifier.ts";
+import { plainText } from "#core/util/text.ts";
 
 /** An open console. */
 interface Listener {
@@ -35,7 +36,7 @@ export function createConsoleNotifier(): ConsoleNotifier {
     },
     post: async ({ title, verdict }, delivery) => {
       if (delivery.runId !== null) throw new UndeliverableError("consoles follow their runs directly");
-      await notify(verdict === "" ? title : `${title}. ${verdict}`, delivery);
+      await notify(verdict === "" ? title : `${title}. ${plainText(verdict)}`, delivery);
       return delivery.key;
     },
     // Printed lines cannot change; `/notices list` shows the current state.

@@ -1,7 +1,7 @@
 import { appendFile, readFile } from "node:fs/promises";
 import { createInterface, type Interface } from "node:readline/promises";
 import { Writable } from "node:stream";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { shortId } from "#core/cards/run-summary.ts";
 import { listProgramStarts } from "#core/command/program-line.ts";
 import { describeFailure, toFailure } from "#core/util/errors.ts";
@@ -150,7 +150,7 @@ async function runCommand(session: Session, text: string): Promise<void> {
   const screen = terminal();
   const live = liveCard(screen);
   const { signal } = (session.interrupt = new AbortController());
-  let latest: Card | undefined;
+  let latest: PlainCard | undefined;
   let problem = "";
   const onProgress: ProgressHandler = {
     card: (card) => live.show((latest = card)),
@@ -171,7 +171,7 @@ async function runCommand(session: Session, text: string): Promise<void> {
 }
 
 /** What becomes of a run that nobody follows any more. */
-export function describeLeftRun(card: Card | undefined): string {
+export function describeLeftRun(card: PlainCard | undefined): string {
   const run = card?.facts.find(([name]) => name === "run")?.[1];
   if (run === undefined) return "You left this command.";
   const id = shortId(run);
@@ -182,7 +182,7 @@ export function describeLeftRun(card: Card | undefined): string {
 async function askQuestion(
   { reader, echo, interrupt }: Session,
   live: LiveCard,
-  { question }: Card,
+  { question }: PlainCard,
   { problem, signal }: { readonly problem: string; readonly signal: AbortSignal },
 ): Promise<string | null> {
   if (question === null) return null;

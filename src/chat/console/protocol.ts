@@ -2,8 +2,8 @@ import { createInterface } from "node:readline";
 import type { Socket } from "node:net";
 import { z } from "zod";
 import type { Failure } from "#core/util/errors.ts";
-import type { Card } from "#core/cards/card.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainCard } from "#core/cards/card.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 
 /** Who sends a request: the user whose rights are used, and the one who logged in and types. */
 const sender = { user: z.string(), login: z.string().optional() };
@@ -27,7 +27,7 @@ export type Request = z.infer<typeof Request>;
 export interface CardResponse {
   readonly kind: "card";
   readonly runId: string;
-  readonly card: Card;
+  readonly card: PlainCard;
   /** Whether this request has started the run, and does not only follow it. */
   readonly isOwn?: boolean;
   /** Whether the question of the card needs the approval of somebody other than the sender. */
@@ -39,7 +39,7 @@ export interface CardResponse {
  */
 export type Response =
   | CardResponse
-  | { readonly kind: "end"; readonly card: Card; readonly result: Result; readonly runId: string | null }
+  | { readonly kind: "end"; readonly card: PlainCard; readonly result: PlainResult; readonly runId: string | null }
   | { readonly kind: "failure"; readonly failure: Failure }
   | { readonly kind: "listening" }
   | { readonly kind: "notice"; readonly line: string }

@@ -4,6 +4,7 @@ import { consoleCaller, type Caller } from "#core/command/caller.ts";
 import { usage } from "#core/command/options.ts";
 import type { BotApi, RunState } from "#core/command/bot-api.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
+import { toPlain } from "#core/util/text.ts";
 import type { ConsoleNotifier } from "./notifier.ts";
 import { receive, Request, send } from "./protocol.ts";
 
@@ -83,12 +84,13 @@ async function answer({ api, notifier }: ServerContext, socket: Socket, request:
     case "submit": {
       const submitted = await api.submit(request.text, caller);
       if (submitted.kind === "answer") {
-        send(socket, { kind: "end", card: submitted.card, result: submitted.result, runId: null });
+        send(socket, { kind: "end", card: toPlain(submitted.card), result: submitted.result, runId: null });
         return;
       }
       const { runId } = submitted;
       const isOwn = submitted.known === undefined;
-      const report = async ({ card, result }: RunState) => {
+      const report = async (state: RunState) => {
+        const { card, result } = toPlain(state);
         if (result !== null) return send(socket, { kind: "end", card, result, runId });
         const needsOther = card.question !== null && (await needsOtherApprover(api, runId, caller));
         send(socket, { kind: "card", runId, card, isOwn, needsOther });

@@ -13,11 +13,10 @@ import type { CardAction } from "#core/command/action.ts";
 import type { Card, CardState } from "#core/cards/card.ts";
 import { buttonsOf } from "#render/message/buttons.ts";
 import { cardText, type CardText } from "#render/message/card-text.ts";
-import type { TextLine } from "#render/message/checklist.ts";
 import { maxAltLength, pictureText } from "#render/pictures/draw.ts";
 import { truncate, sanitizeLine, utf16Length } from "#render/message/text.ts";
-import { createTimeSplitter } from "#render/message/times.ts";
 import { codeBlock, escapeMarkdown, escapedLength } from "./markdown.ts";
+import { formatProse, proseLength } from "./prose.ts";
 import { pictureName } from "#render/message/files.ts";
 
 /** The content of a Discord message. */
@@ -71,7 +70,7 @@ export function discordMessage(card: Card, { now, hasPicture = false }: Options)
   const labelLength = rows.flatMap((row) => row.components).reduce((sum, { label = "" }) => sum + label.length, 0);
   const parts = cardText(card, {
     room: maxText - labelLength - (hasPicture ? 0 : escapedLength(alt)),
-    prose: escapedLength,
+    prose: proseLength,
     code: utf16Length,
     // Two pairs of asterisks, the mark of a quote and a line break, and one more for code fences and headings.
     markup: 8,
@@ -79,18 +78,17 @@ export function discordMessage(card: Card, { now, hasPicture = false }: Options)
     columns: 30,
     now,
   });
-  const prose = createProseFormatter(now);
   const components: APIComponentInContainer[] = [
     ...textComponents([
       `## ${escapeMarkdown(parts.title)}`,
-      ...parts.question.map((line, at) => (at === 0 ? prose(line) : `> ${prose(line)}`)),
-      ...[...parts.verdict, ...parts.changes].map(prose),
+      ...parts.question.map((line, at) => (at === 0 ? formatProse(line) : `> ${formatProse(line)}`)),
+      ...[...parts.verdict, ...parts.changes].map(formatProse),
     ]),
     // On a phone, all that follows takes another screen.
     ...rows,
-    ...textComponents([...parts.steps, ...parts.facts].map(prose)),
+    ...textComponents([...parts.steps, ...parts.facts].map(formatProse)),
     ...textComponents([codeBlock(parts.table, "text")]),
-    ...textComponents(parts.rows.map(prose)),
+    ...textComponents(parts.rows.map(formatProse)),
     ...textComponents([codeBlock(parts.diff, "diff")]),
     ...textComponents([codeBlock(parts.text, "text")]),
     ...(hasPicture ? [gallery(alt)] : textComponents([escapeMarkdown(alt)])),
@@ -106,19 +104,6 @@ export function discordMessage(card: Card, { now, hasPicture = false }: Options)
 function textComponents(lines: readonly string[]): APIComponentInContainer[] {
   const content = lines.filter((line) => line !== "").join("\n");
   return content.trim() === "" ? [] : [{ type: ComponentType.TextDisplay, content }];
-}
-
-/** Formats lines of one message, with times as Discord shows them in each reader's own time zone. */
-function createProseFormatter(now: number): (line: TextLine) => string {
-  const splitTimes = createTimeSplitter(now);
-  const format = (text: string) =>
-    splitTimes(text)
-      .map((part) => (typeof part === "string" ? escapeMarkdown(part) : `<t:${part.at}:${part.hasDate ? "f" : "t"}>`))
-      .join("");
-  return ({ strong, plain }) => {
-    const name = format(strong.trim());
-    return `${name === "" ? "" : `**${name}**`}${format(plain)}`;
-  };
 }
 
 const smallText = ({ notice, footer }: CardText): string[] =>

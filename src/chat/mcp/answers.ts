@@ -7,6 +7,7 @@ import type { Result } from "#core/run/playbook.ts";
 import type { RunView } from "#core/run/run-events.ts";
 import { toFailure } from "#core/util/errors.ts";
 import type { Json } from "#core/util/json.ts";
+import { compose } from "#core/util/text.ts";
 import { toErrorJson, toJson } from "#render/json/result.ts";
 import { cutToFit } from "./cut.ts";
 
@@ -32,7 +33,7 @@ export function describeRun(run: RunView): Result {
     verdict:
       question === null
         ? verdict || `Under way: ${step?.title ?? "it has just begun"}.`
-        : `People are asked in the channel: ${question.text}`,
+        : compose`People are asked in the channel: ${question.text}`,
     ...(plan !== null && { diff: formatPlan(plan) }),
     data: { run: run.id, state: run.state, finished: false },
   };

@@ -9,6 +9,7 @@ import type { Result } from "#core/run/playbook.ts";
 import { isFinished, type RunView } from "#core/run/run-events.ts";
 import { describeRun, toAnswer, toErrorAnswer, type Scrub } from "./answers.ts";
 import type { RequestLimits } from "./limits.ts";
+import { plainText } from "#core/util/text.ts";
 
 /** What the tools of one request work with. */
 export interface ToolContext {
@@ -113,7 +114,12 @@ async function findCommands({ api, caller }: ToolContext, query: string): Promis
     verdict: "Options in capitals are required. Give the name of a command as the query to see what they mean.",
     data: {
       clusters: [...sites].map(([name, listed]) => ({ name, sites: listed.map(({ site }) => site) })),
-      alerts: notices.map(({ cluster, severity, title, text }) => ({ cluster, severity, title, text })),
+      alerts: notices.map(({ cluster, severity, title, text }) => ({
+        cluster,
+        severity,
+        title,
+        text: plainText(text),
+      })),
       read: list("read"),
       propose: list("propose"),
     },

@@ -1,5 +1,6 @@
 import { stageOf, type Notice } from "#core/monitoring/notice.ts";
 import { sanitizeText, truncate } from "#render/message/text.ts";
+import { plainText } from "#core/util/text.ts";
 
 /** Characters that PagerDuty takes of a summary. */
 const maxSummary = 1024;
@@ -39,7 +40,9 @@ export function toPagerDutyEvent(notice: Notice, links: readonly NoticeLink[]): 
       timestamp: new Date(firstAt).toISOString(),
       class: topic,
       custom_details: Object.fromEntries(
-        details.flatMap(([name, value]) => (value === "" ? [] : [[name, truncate(sanitizeText(value), maxDetail)]])),
+        details.flatMap(([name, value]) =>
+          value === "" ? [] : [[name, truncate(sanitizeText(plainText(value)), maxDetail)]],
+        ),
       ),
     },
     links,

@@ -10,8 +10,8 @@ import type {
 import type { CardAction } from "#core/command/action.ts";
 import { buttonsOf } from "#render/message/buttons.ts";
 import type { TextLine } from "#render/message/checklist.ts";
-import type { MeasureText } from "#render/message/text.ts";
-import type { SplitTimes } from "#render/message/times.ts";
+import { measureProse, type MeasureProse, type MeasureText } from "#render/message/text.ts";
+import { compose, plainText, sliceText, listParts, type Text, type Span } from "#core/util/text.ts";
 
 /** Characters of text per block; Slack allows 3,000 in a section. */
 const maxBlockText = 2800;
@@ -23,6 +23,9 @@ export const escapeMrkdwn = (text: string): string =>
 /** The size of a text in a message: escaped bytes, the largest measure, because Slack does not document what it counts. */
 export const slackSize: MeasureText = (text) => Buffer.byteLength(/[&<>]/.test(text) ? escapeMrkdwn(text) : text);
 
+/** The size of prose. A time has its format and its timestamp besides its plain text. */
+export const slackProseSize: MeasureProse = measureProse(slackSize, 45);
+
 /** Text without markup; `emoji: false` keeps `:names:` as they are. */
 export const plain = (text: string): PlainTextElement => ({ type: "plain_text", text, emoji: false });
 
@@ -33,18 +36,9 @@ export const contextBlocks = (texts: readonly string[]): ContextBlock[] => {
   return elements.length === 0 ? [] : [{ type: "context", elements }];
 };
 
-interface ProseStyle {
-  readonly type?: "section" | "quote";
-  /** Finds the times that Slack shows in each reader's own time zone; without it, there are none. */
-  readonly splitTimes?: SplitTimes;
-}
-
 /** Lines of prose as blocks within Slack's limit. */
-export function proseBlocks(
-  lines: readonly TextLine[],
-  { type = "section", splitTimes = (text) => [text] }: ProseStyle = {},
-): RichTextBlock[] {
-  const size = ({ strong, plain: rest }: TextLine) => strong.length + rest.length;
+export function proseBlocks(lines: readonly TextLine[], type: "section" | "quote" = "section"): RichTextBlock[] {
+  const size = ({ strong, plain: rest }: TextLine) => plainText(strong).length + plainText(rest).length;
   const short = lines.flatMap((line) =>
     size(line) <= maxBlockText
       ? [line]
@@ -55,16 +49,18 @@ export function proseBlocks(
   );
   return groupLines(short, size).map((group) => ({
     type: "rich_text",
-    elements: [{ type: `rich_text_${type}` as const, elements: proseElements(group, splitTimes) }],
+    elements: [{ type: `rich_text_${type}` as const, elements: proseElements(group) }],
   }));
 }
 
-/** Monospaced lines as blocks within Slack's limit. */
-export function codeBlocks(lines: readonly string[]): RichTextBlock[] {
+/** Monospaced lines as blocks within Slack's limit. Slack highlights them by their `language`. */
+export function codeBlocks(lines: readonly string[], language?: "diff"): RichTextBlock[] {
   if (lines.join("").trim() === "") return [];
   return groupLines(lines, (line) => line.length).map((group) => ({
     type: "rich_text",
-    elements: [{ type: "rich_text_preformatted", elements: [richText(group.join("\n") || " ")] }],
+    elements: [
+      { type: "rich_text_preformatted", elements: [richText(group.join("\n") || " ")], ...(language && { language }) },
+    ],
   }));
 }
 
@@ -79,28 +75,38 @@ export function actionsBlocks(actions: readonly CardAction[]): ActionsBlock[] {
   return elements.length === 0 ? [] : [{ type: "actions", elements }];
 }
 
-function proseElements(lines: readonly TextLine[], splitTimes: SplitTimes): RichTextElement[] {
-  const toElements = (text: string, style: Pick<RichTextText, "style">): RichTextElement[] =>
-    splitTimes(text).flatMap((part): RichTextElement[] => {
-      if (typeof part === "string") return part === "" ? [] : [{ ...richText(part), ...style }];
-      const format = part.hasDate ? "{date_short_pretty} {time}" : "{time}";
-      return [{ type: "date", timestamp: part.at, format, fallback: part.text, ...style }];
-    });
+function proseElements(lines: readonly TextLine[]): RichTextElement[] {
+  const toElements = (text: Text, style?: Style): RichTextElement[] =>
+    text === "" ? [] : listParts(text).map((part) => toElement(part, style));
   return lines.flatMap(({ strong, plain: rest, url }, index): RichTextElement[] => [
     ...(url === undefined
-      ? toElements(strong, { style: { bold: true } })
-      : [{ type: "link" as const, url, text: strong, style: { bold: true } }]),
-    ...toElements(index === lines.length - 1 ? rest : `${rest}\n`, {}),
+      ? toElements(strong, { bold: true })
+      : [{ type: "link" as const, url, text: plainText(strong), style: { bold: true } }]),
+    ...toElements(index === lines.length - 1 ? rest : compose`${rest}\n`),
   ]);
+}
+
+type Style = NonNullable<RichTextText["style"]>;
+
+/** Slack shows a `date` in each reader's own time zone. */
+function toElement(part: string | Span, style: Style | undefined): RichTextElement {
+  if (typeof part === "string") return { ...richText(part), ...(style && { style }) };
+  if (part.kind !== "time")
+    return {
+      ...richText(part.text),
+      style: { ...style, ...(part.kind === "command" ? { code: true } : { bold: true }) },
+    };
+  const format = `${part.hasDate ? "{date_short_pretty} " : ""}${part.hasSeconds ? "{time_secs}" : "{time}"}`;
+  return { type: "date", timestamp: Math.floor(part.at / 1000), format, fallback: part.text, ...(style && { style }) };
 }
 
 export const richText = (text: string): RichTextText => ({ type: "text", text });
 
 /** Splits text at the limit of a block, never within a surrogate pair. */
-function splitText(text: string): string[] {
+function splitText(text: Text): Text[] {
   if (text === "") return [];
-  const end = /[\ud800-\udbff]$/.test(text.slice(0, maxBlockText)) ? maxBlockText - 1 : maxBlockText;
-  return [text.slice(0, end), ...splitText(text.slice(end))];
+  const end = /[\ud800-\udbff]$/.test(plainText(text).slice(0, maxBlockText)) ? maxBlockText - 1 : maxBlockText;
+  return [sliceText(text, 0, end), ...splitText(sliceText(text, end))];
 }
 
 /** Groups lines into blocks within the limit; no single line may exceed it. */

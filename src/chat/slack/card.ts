@@ -5,7 +5,6 @@ import { maxAltLength, pictureText } from "#render/pictures/draw.ts";
 import { cardText } from "#render/message/card-text.ts";
 import { notificationText } from "#render/message/notification-text.ts";
 import { truncate, sanitizeLine } from "#render/message/text.ts";
-import { createTimeSplitter } from "#render/message/times.ts";
 import {
   actionsBlocks,
   codeBlocks,
@@ -13,6 +12,7 @@ import {
   escapeMrkdwn,
   headerBlock,
   proseBlocks,
+  slackProseSize,
   slackSize,
 } from "./blocks.ts";
 import { createDataTable, createPlanBlock, pageSize } from "./new-blocks.ts";
@@ -67,28 +67,27 @@ export function slackMessage(card: Card, options: Options): SlackMessage {
   const alt = pictureFileId === undefined ? "" : describePicture(true);
   const parts = cardText(table === undefined ? card : { ...card, table: null }, {
     room: maxBytes - planSize - (table?.size ?? 0) - slackSize(description + alt),
-    prose: slackSize,
+    prose: slackProseSize,
     code: slackSize,
     markup: 2,
     columns: 100,
     ...(rows === undefined ? {} : { rows }),
     now,
   });
-  const splitTimes = createTimeSplitter(now);
   const blocks: KnownBlock[] = [
     headerBlock(parts.title),
-    ...proseBlocks(parts.question.slice(0, 1), { splitTimes }),
-    ...proseBlocks(parts.question.slice(1), { type: "quote", splitTimes }),
-    ...proseBlocks(parts.verdict, { splitTimes }),
-    ...proseBlocks(parts.changes, { splitTimes }),
+    ...proseBlocks(parts.question.slice(0, 1)),
+    ...proseBlocks(parts.question.slice(1), "quote"),
+    ...proseBlocks(parts.verdict),
+    ...proseBlocks(parts.changes),
     // On a phone, all that follows takes another screen.
     ...actionsBlocks(card.actions),
-    ...proseBlocks(parts.steps, { splitTimes }),
+    ...proseBlocks(parts.steps),
     ...(plan === undefined ? [] : [plan]),
-    ...proseBlocks(parts.facts, { splitTimes }),
+    ...proseBlocks(parts.facts),
     ...(table === undefined ? codeBlocks(parts.table) : [table.block]),
-    ...proseBlocks(parts.rows, { splitTimes }),
-    ...codeBlocks(parts.diff),
+    ...proseBlocks(parts.rows),
+    ...codeBlocks(parts.diff, "diff"),
     ...codeBlocks(parts.text),
     ...(pictureFileId === undefined || alt === "" ? [] : [imageBlock(pictureFileId, alt)]),
     ...contextBlocks([description]),

@@ -4,16 +4,17 @@ import type { LastStatus, Overview } from "#core/command/bot-api.ts";
 import { runCard } from "#core/cards/run-card.ts";
 import { describeLock } from "#core/cards/run-queue-position.ts";
 import { shortId } from "#core/cards/run-summary.ts";
-import { formatUtcTime, pluralize } from "#core/util/format.ts";
+import { pluralize } from "#core/util/format.ts";
+import { compose, joinText, type Text } from "#core/util/text.ts";
+import { asTime, asCommand } from "#core/util/spans.ts";
 import { describeRequester, type RunView } from "#core/run/run-events.ts";
 import { cardHeadline, progressLine, type TextLine } from "#render/message/checklist.ts";
 import { fitLinesWithOverflow } from "#render/message/fit-lines.ts";
-import { sanitizeLine } from "#render/message/text.ts";
-import { createTimeSplitter } from "#render/message/times.ts";
+import { sanitizeLine, truncateLine } from "#render/message/text.ts";
 import { stateSymbols } from "#render/terminal.ts";
 import type { HomeCommand } from "./home-commands.ts";
 import { siteBlocks, type HomeSites } from "./home-sites.ts";
-import { actionsBlocks, headerBlock, proseBlocks, slackSize } from "./blocks.ts";
+import { actionsBlocks, headerBlock, proseBlocks, slackProseSize } from "./blocks.ts";
 
 /** A cluster and its last check; `undefined` before the first one. */
 interface ClusterHealth {
@@ -56,11 +57,9 @@ const commandButtons = (commands: readonly Button[], about: string | null): Know
 /** The home tab: what waits for this person, the clusters and sites, and what else goes on. `now` in milliseconds since 1970. */
 export function homeView(content: HomeContent, now: number): HomeView {
   const { person, clusters, sites, commands, cardLinks, runs, locks } = content;
-  const splitTimes = createTimeSplitter(now);
-  const prose = (lines: readonly TextLine[]) => proseBlocks(lines, { splitTimes });
   const section = (title: string, lines: readonly TextLine[], emptyText = ""): KnownBlock[] => {
     const shown = lines.length === 0 && emptyText !== "" ? [textLine(emptyText)] : lines;
-    return shown.length === 0 ? [] : [headerBlock(title), ...prose(shown)];
+    return shown.length === 0 ? [] : [headerBlock(title), ...proseBlocks(shown)];
   };
   const waiting = runs.filter((run) => isWaitingFor(run, person));
   const others = runs.filter((run) => !waiting.includes(run));
@@ -72,10 +71,10 @@ export function homeView(content: HomeContent, now: number): HomeView {
   const clusterBlocks = [
     headerBlock("Clusters"),
     ...first.flatMap((cluster) => [
-      ...prose([clusterLine(cluster), ...backupLine(cluster)]),
+      ...proseBlocks([clusterLine(cluster), ...backupLine(cluster)]),
       ...commandButtons(commands, cluster.name),
     ]),
-    ...prose(
+    ...proseBlocks(
       clusters.length === 0 ? [textLine("There are no clusters that you may see.")] : fitList(rest, clusterLine),
     ),
   ];
@@ -88,18 +87,19 @@ export function homeView(content: HomeContent, now: number): HomeView {
     ...section("Locks", lockLines),
     { type: "divider" } as const,
     ...commandButtons(commands, null),
-    ...prose([
+    ...proseBlocks([
       textLine("Changes are planned and approved in a channel, where the team sees them."),
-      textLine(`Updated at ${formatUtcTime(now)}.`),
+      textLine(compose`Updated at ${asTime(now)}.`),
     ]),
   ];
   return { type: "home", blocks };
 }
 
-const textLine = (text: string): TextLine => ({ strong: "", plain: sanitizeLine(text, 400) });
+const textLine = (text: Text): TextLine => ({ strong: "", plain: truncateLine(text, 400).line });
 
 function fitList<T>(items: readonly T[], toLine: (item: T) => TextLine): readonly TextLine[] {
-  const size = ({ strong, plain, url = "" }: TextLine) => slackSize(strong) + slackSize(plain) + url.length + 1;
+  const size = ({ strong, plain, url = "" }: TextLine) =>
+    slackProseSize(strong) + slackProseSize(plain) + url.length + 1;
   const limits = { most: maxListBytes, size };
   return fitLinesWithOverflow(items, toLine, limits, (left) => `… ${pluralize(left, "line")} more`);
 }
@@ -114,21 +114,24 @@ export function isWaitingFor({ state, approval }: RunView, person: string | null
 function clusterLine({ name, status }: ClusterHealth): TextLine {
   const mark = status === undefined ? "·" : stateSymbols[status.ok ? "done" : "failed"][0];
   const health = status === undefined ? "not checked yet" : status.ok ? "healthy" : sanitizeLine(status.verdict, 300);
-  const checked = status === undefined ? "" : `, checked at ${formatUtcTime(status.at)}`;
-  return { strong: `${mark} ${sanitizeLine(name, 60)}`, plain: ` · ${health}${checked}` };
+  const checked = status === undefined ? "" : compose`, checked at ${asTime(status.at)}`;
+  return { strong: `${mark} ${sanitizeLine(name, 60)}`, plain: compose` · ${health}${checked}` };
 }
 
 /** `Backups: everything up to 2026-01-01 14:05 UTC can be restored`. */
 const backupLine = ({ status }: ClusterHealth): TextLine[] =>
   status?.backups
-    ? [textLine(`${status.backups.ok ? "" : `${stateSymbols.failed[0]} `}Backups: ${status.backups.text}.`)]
+    ? [textLine(compose`${status.backups.ok ? "" : `${stateSymbols.failed[0]} `}Backups: ${status.backups.text}.`)]
     : [];
 
 /** A run that is approved on its card. */
 function waitingLine(run: RunView, url: string | undefined, now: number): TextLine {
   const line = runLine(run, now);
   if (url !== undefined) return { ...line, url };
-  return { ...line, plain: `${line.plain} · To get its card, type /runs show ${shortId(run.id)} in a channel.` };
+  return {
+    ...line,
+    plain: compose`${line.plain} · To get its card, type ${asCommand(`/runs show ${shortId(run.id)}`)} in a channel.`,
+  };
 }
 
 function runLine(run: RunView, now: number): TextLine {
@@ -137,6 +140,6 @@ function runLine(run: RunView, now: number): TextLine {
   const source = `${shortId(run.id)}, started by ${describeRequester(run)}`;
   return {
     strong: cardHeadline(card, 100),
-    plain: ` · ${sanitizeLine(source, 80)}${status === "" ? "" : ` · ${sanitizeLine(status, 400)}`}`,
+    plain: compose` · ${joinText([sanitizeLine(source, 80), truncateLine(status, 400).line], " · ")}`,
   };
 }

@@ -3,6 +3,7 @@ import type { KnownRun, SubmitResult } from "#core/command/bot-api.ts";
 import type { Card } from "#core/cards/card.ts";
 import { shortId } from "#core/cards/run-summary.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { plainText } from "#core/util/text.ts";
 import type { TextLine } from "#render/message/checklist.ts";
 import { needsFile } from "#render/message/files.ts";
 import { sendOutputWhenEnded } from "../program-output.ts";
@@ -40,7 +41,7 @@ export const knownRunLine = ({ title, standing }: KnownRun, where: string, url: 
 });
 
 const linkMessage = (line: TextLine): MessageContent => ({
-  text: escapeMrkdwn([line.strong + line.plain, line.url ?? ""].join(" ").trim()),
+  text: escapeMrkdwn([plainText(line.strong) + plainText(line.plain), line.url ?? ""].join(" ").trim()),
   blocks: proseBlocks([line]),
 });
 

@@ -1,6 +1,7 @@
 import type { CardAction } from "../command/action.ts";
 import type { Drawing } from "./drawing.ts";
 import type { Table } from "./table.ts";
+import type { Text, Plain } from "../util/text.ts";
 
 /** State of a card or of a step. A plan that nobody has approved is `dropped`: nothing went wrong. */
 export type CardState = "waiting" | "running" | "asking" | "done" | "failed" | "dropped";
@@ -12,7 +13,7 @@ export interface CardStep {
   readonly node?: string;
   readonly state: CardState;
   /** Progress while it runs, then its outcome. */
-  readonly sentence: string;
+  readonly sentence: Text;
   readonly startedAt: number | null;
   readonly endedAt: number | null;
   /** Typical duration in milliseconds. */
@@ -24,13 +25,13 @@ export interface CardQuestion {
   /** Identifies the approval; stays the same while its text changes. */
   readonly id: string;
   /** Effect, fields and notes as one paragraph, for lists and notifications. */
-  readonly text: string;
+  readonly text: Text;
   /** What is asked, in one sentence. */
-  readonly effect: string;
+  readonly effect: Text;
   /** Impact, cost, who approves, and until when. */
-  readonly fields: readonly (readonly [label: string, value: string])[];
+  readonly fields: readonly (readonly [label: string, value: Text])[];
   /** Further sentences; may be empty. */
-  readonly notes: string;
+  readonly notes: Text;
   /** The changes of the plan by meaning, a line each. */
   readonly changes: readonly string[];
   /** What the decision does not need, a line each. Chats have it in the thread. */
@@ -48,12 +49,12 @@ export interface Card {
   /** Shown instead of the symbol of its state. */
   readonly sign?: "alarm" | "information";
   /** Whether visitors suffer, one sentence. It stands above the verdict, and takes its emphasis. */
-  readonly impact?: string;
+  readonly impact?: Text;
   /** The result, one line; empty at first. */
-  readonly verdict: string;
+  readonly verdict: Text;
   /** What is needed now, and from whom, one line; `null` where the verdict or an open question says it. */
-  readonly nextStep: string | null;
-  readonly facts: readonly (readonly [name: string, value: string])[];
+  readonly nextStep: Text | null;
+  readonly facts: readonly (readonly [name: string, value: Text])[];
   readonly checklist: readonly CardStep[];
   readonly question: CardQuestion | null;
   readonly table: Table | null;
@@ -68,6 +69,9 @@ export interface Card {
   /** When a run in progress ends if it takes as long as usual. */
   readonly expectedEndAt: number | null;
 }
+
+/** A card as terminals get it. */
+export type PlainCard = Plain<Card>;
 
 /** The base of cards that show only a few things. */
 export const emptyCard: Card = {

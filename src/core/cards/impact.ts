@@ -1,6 +1,8 @@
 import { findSince, type Loss } from "../run/loss.ts";
 import type { Risk } from "../run/risk.ts";
-import { formatDateTime, joinWithAnd } from "../util/format.ts";
+import { joinWithAnd } from "../util/format.ts";
+import { compose, joinText, type Text } from "../util/text.ts";
+import { asDateTime } from "../util/spans.ts";
 
 /** A plan, or a question of a run. */
 interface Assessment {
@@ -18,27 +20,29 @@ const impactsOfRisk: Readonly<Record<Risk, string>> = {
 };
 
 /** The Impact line. Losses come first, because chats cut a long line at its end. */
-export function describeImpact({ risk, impact, losses }: Assessment): string {
+export function describeImpact({ risk, impact, losses }: Assessment): Text {
   if (losses !== undefined && losses.length > 0) {
     const noticed = impact ?? (risk === "outage" ? impactsOfRisk.outage : undefined);
-    return noticed === undefined ? describeLosses(losses) : `${describeLosses(losses)} ${noticed}`;
+    return noticed === undefined ? describeLosses(losses) : compose`${describeLosses(losses)} ${noticed}`;
   }
   const noticed = impact ?? impactsOfRisk[risk];
   return losses === undefined || risk === "dataloss" ? noticed : `${noticed} Nothing is lost.`;
 }
 
 /** `Lost: the database and the files of shop; the key SITE_SECRET of shop.` Empty without losses. */
-export function describeLosses(losses: readonly Loss[]): string {
+export function describeLosses(losses: readonly Loss[]): Text {
   const { Lost = [], "May be lost": possible = [] } = Object.groupBy(losses, ({ isPossible }) =>
     isPossible === true ? "May be lost" : "Lost",
   );
-  return Object.entries({ Lost, "May be lost": possible })
-    .flatMap(([label, group]) => (group.length === 0 ? [] : `${label}: ${listLossPhrases(group).join("; ")}.`))
-    .join(" ");
+  return joinText(
+    Object.entries({ Lost, "May be lost": possible }).map(
+      ([label, group]) => group.length > 0 && compose`${label}: ${joinText(listLossPhrases(group), "; ")}.`,
+    ),
+  );
 }
 
 /** One phrase for all losses that differ only in which thing they name. */
-function listLossPhrases(losses: readonly Loss[]): string[] {
+function listLossPhrases(losses: readonly Loss[]): Text[] {
   const groups = Map.groupBy(losses, (loss) => {
     const kind = loss.kind === "files" ? "rows" : loss.kind;
     return JSON.stringify([kind, loss.site, findSince(loss), "onlyOn" in loss && loss.onlyOn]);
@@ -71,7 +75,7 @@ function nameLoss(loss: Loss): string {
   }
 }
 
-function describeGroup(loss: Loss, names: readonly string[]): string {
+function describeGroup(loss: Loss, names: readonly string[]): Text {
   const things = joinWithAnd(names);
   const ofSite = loss.site === undefined ? "" : ` of ${loss.site}`;
   switch (loss.kind) {
@@ -79,9 +83,9 @@ function describeGroup(loss: Loss, names: readonly string[]): string {
     case "files": {
       const isQualified = loss.site === undefined && loss.kind === "rows" && loss.table !== undefined;
       const data = isQualified ? things : `${things} of ${loss.site ?? "all sites"}`;
-      const since = loss.since === undefined ? "" : ` since ${formatDateTime(loss.since)}`;
-      if (loss.onlyOn !== undefined) return `writes to ${data}${since} that exist only on ${loss.onlyOn}`;
-      return since === "" ? `the current content of ${data}` : `writes to ${data}${since}`;
+      const since = loss.since === undefined ? "" : compose` since ${asDateTime(loss.since)}`;
+      if (loss.onlyOn !== undefined) return compose`writes to ${data}${since} that exist only on ${loss.onlyOn}`;
+      return since === "" ? `the current content of ${data}` : compose`writes to ${data}${since}`;
     }
     case "mail":
       return `${things}${ofSite}${loss.onlyOn === undefined ? "" : ` on ${loss.onlyOn}`}`;

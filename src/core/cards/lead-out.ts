@@ -3,6 +3,8 @@ import type { Standing } from "../monitoring/standing.ts";
 import type { RunView } from "../run/run-events.ts";
 import type { Card } from "./card.ts";
 import { commandLineOf } from "./run-queue-position.ts";
+import { compose } from "../util/text.ts";
+import { asCommand } from "../util/spans.ts";
 
 /** `db1` of `/node rejoin prod db1`, or else the whole command. */
 const findTarget = (command: string): string => /^\/node \S+ \S+ (\S+)/.exec(command)?.[1] ?? command;
@@ -28,7 +30,7 @@ export function leadOut(card: Card, run: RunView, standing: Standing | null): Ca
     .map((action): CardAction => ({ ...action, style: "plain" }));
   return {
     ...told,
-    nextStep: `Next step: “${repair.label}” (${repair.command})`,
+    nextStep: compose`Next step: “${repair.label}” (${asCommand(repair.command)})`,
     actions: [{ ...first, style: "primary" }, ...others],
   };
 }

@@ -1,6 +1,8 @@
 import { readCardParts } from "../monitoring/card-parts.ts";
 import { listNextSteps } from "../command/action.ts";
 import { joinWithOr } from "../util/format.ts";
+import { compose, joinText, type Text } from "../util/text.ts";
+import { asCommand, asName } from "../util/spans.ts";
 import { announcementKey, findManualCommand } from "../run/unattended-runs.ts";
 import { isTaken, type Notice, findClosingReason, findHelpfulCommand } from "../monitoring/notice.ts";
 import { isScheduled, type RunView } from "../run/run-events.ts";
@@ -17,19 +19,20 @@ const onCall = "whoever is on call";
  * What a run needs now, and from whom; `null` while its question says it, and where no check has shown that nothing is needed.
  * @param wrong what is wrong with its cluster besides
  */
-export function nextStepOfRun(view: RunView, wrong: string | null = null): string | null {
+export function nextStepOfRun(view: RunView, wrong: string | null = null): Text | null {
   const { state, actor, failure, result, approval } = view;
   if (view.isRestricted && (state !== "waiting" || approval === null)) return withheldNote;
   const behind = view.waits?.behind;
-  const who = findManualCommand(view) === undefined ? actor : onCall;
-  const forActor = (step: string): string => `Next step for ${who}: ${step}`;
+  const who = findManualCommand(view) === undefined ? asName(actor) : onCall;
+  const forActor = (step: Text): Text => compose`Next step for ${who}: ${step}`;
   switch (state) {
     case "queued":
-      if (isScheduled(view)) return `${scheduleConditions} /runs cancel ${shortId(view.id)} cancels it.`;
+      if (isScheduled(view))
+        return compose`${scheduleConditions} ${asCommand(`/runs cancel ${shortId(view.id)}`)} cancels it.`;
       if (behind === undefined || behind.kind === "places" || behind.kind === "withheld") return null;
       if (behind.kind === "lock")
-        return `It starts after ${behind.cluster === null ? "/unfreeze" : `/unlock ${behind.cluster}`}.`;
-      return `It starts when that run has ended; /runs show ${shortId(behind.id)} shows what it is waiting for.`;
+        return compose`It starts after ${asCommand(behind.cluster === null ? "/unfreeze" : `/unlock ${behind.cluster}`)}.`;
+      return compose`It starts when that run has ended; ${asCommand(`/runs show ${shortId(behind.id)}`)} shows what it is waiting for.`;
     case "running":
     case "rejected":
       return null;
@@ -39,12 +42,13 @@ export function nextStepOfRun(view: RunView, wrong: string | null = null): strin
       return forActor("start it again if it is still needed.");
     case "done": {
       const commands = listNextSteps(result?.next);
-      const steps = [commands.length > 0 && joinWithOr(commands), result?.manualStep].filter(Boolean);
-      if (steps.length > 0)
-        return [result?.ok === true && wrong, forActor(steps.join(", then "))].filter(Boolean).join(" ");
+      const steps = joinText([joinWithOr(commands.map(asCommand)), result?.manualStep], ", then ");
+      if (steps !== "") return joinText([result?.ok === true && wrong, forActor(steps)]);
       if (result?.ok !== false) return wrong ?? (result?.brief?.level === undefined ? nothing : null);
       // Extensions and stored runs may name none.
-      return forActor(view.cluster === null ? `/runs details ${shortId(view.id)}` : `/cluster status ${view.cluster}`);
+      return forActor(
+        asCommand(view.cluster === null ? `/runs details ${shortId(view.id)}` : `/cluster status ${view.cluster}`),
+      );
     }
     case "failed":
     case "cancelled":
@@ -59,7 +63,7 @@ const describeHiddenPlan = ({ lines, left }: PlanSummary): string | null =>
     : `Open the full plan before you approve: this card shows ${lines.length} of its ${lines.length + left} changes.`;
 
 /** What a notice needs now, and from whom; `null` for a list of notices. */
-export function nextStepOfNotice(notice: Notice, wrong: string | null = null): string | null {
+export function nextStepOfNotice(notice: Notice, wrong: string | null = null): Text | null {
   const { topic, open, severity, acknowledgedBy, resolvedAt, actor, actions } = notice;
   if (topic === "digest") return null;
   if (notice.key === announcementKey(notice.cluster ?? "") && resolvedAt === null)
@@ -68,17 +72,20 @@ export function nextStepOfNotice(notice: Notice, wrong: string | null = null): s
   const help = findHelpfulCommand(notice);
   // A run that only reads needs no acknowledgement, but who started it wants to know more.
   if (topic === "failed" && severity === "info" && help !== undefined && actor !== null)
-    return `Next step for ${actor}: ${help.command}`;
-  if (isTaken(notice)) return `${acknowledgedBy} is handling it${help === undefined ? "." : `: ${help.command}`}`;
+    return compose`Next step for ${asName(actor)}: ${asCommand(help.command)}`;
+  const handling = acknowledgedBy === null ? null : compose`${asName(acknowledgedBy)} is handling it`;
+  if (handling !== null && isTaken(notice))
+    return help === undefined ? compose`${handling}.` : compose`${handling}: ${asCommand(help.command)}`;
   if (resolvedAt !== null) return wrong === null ? nothing : null;
-  if (!open) return acknowledgedBy === null ? null : `${acknowledgedBy} is handling it.`;
-  const button = help && `“${help.label}” (${help.command})`;
+  if (!open) return handling && compose`${handling}.`;
+  const button = help && compose`“${help.label}” (${asCommand(help.command)})`;
   const { level = severity } = readCardParts(notice);
   // Without a button, its text may still ask for something.
-  if (level === "info" && topic === "watch") return button === undefined ? null : `When you have time: ${button}`;
+  if (level === "info" && topic === "watch")
+    return button === undefined ? null : compose`When you have time: ${button}`;
   if (severity === "info") return level === "info" ? (wrong ?? nothing) : null;
   if (topic === "glass") return `Next step for ${actor === null ? onCall : `anybody but ${actor}`}: acknowledge this.`;
   const buttons = [...actions.map(({ label }) => `“${label}”`), ...(button === undefined ? [] : [button])];
   if (buttons.length === 0) return "Next step: “Acknowledge”, and see to it yourself; no button does that.";
-  return `Next step: ${joinWithOr(buttons)}`;
+  return compose`Next step: ${joinWithOr(buttons)}`;
 }

@@ -1,7 +1,9 @@
 import { formatActionId, type CardAction } from "../command/action.ts";
 import { isCardPart, readCardParts } from "../monitoring/card-parts.ts";
 import { findHelpfulCommand, severities, stageOf, type Notice } from "../monitoring/notice.ts";
-import { endSentence, formatUtcTime } from "../util/format.ts";
+import { endSentence } from "../util/format.ts";
+import { compose, type Text } from "../util/text.ts";
+import { asTime } from "../util/spans.ts";
 import { type Card, emptyCard } from "./card.ts";
 import { nextStepOfNotice } from "./next-step.ts";
 import { chooseTitle } from "./title-width.ts";
@@ -38,7 +40,7 @@ function describeProblem(notice: Notice): Words {
   const title = headline === undefined ? chooseTitle(notice.title) : addCluster(notice, headline);
   if (title === notice.title) return { title, verdict: notice.text };
   const full = namesCluster(notice, title) ? removeCluster(notice) : notice.title;
-  return { title, verdict: `${omitHeadline(notice, toSentence(full))} ${notice.text}` };
+  return { title, verdict: compose`${omitHeadline(notice, toSentence(full))} ${notice.text}` };
 }
 
 /** Below the title `shop is down`, a sentence need not begin with that. */
@@ -117,18 +119,17 @@ function listFacts(notice: Notice, title: string): Card["facts"] {
   if (resolvedAt !== null) facts.unshift(["reported as", describePast(notice, title)]);
   else if (findLevel(notice) !== "info") facts.push(["severity", findLevel(notice)]);
   if (cluster !== null && !namesCluster(notice, title)) facts.push(["cluster", cluster]);
-  if (count > 1)
-    facts.push(["occurred", `${count} times since ${formatUtcTime(firstAt)}, last at ${formatUtcTime(lastAt)}`]);
+  if (count > 1) facts.push(["occurred", compose`${count} times since ${asTime(firstAt)}, last at ${asTime(lastAt)}`]);
   if (acknowledgedBy !== null)
-    facts.push(["acknowledged", `by ${acknowledgedBy} at ${formatUtcTime(acknowledgedAt ?? lastAt)}`]);
-  if (resolvedAt !== null && !hasLasted(notice)) facts.push(["resolved", `at ${formatUtcTime(resolvedAt)}`]);
+    facts.push(["acknowledged", compose`by ${acknowledgedBy} at ${asTime(acknowledgedAt ?? lastAt)}`]);
+  if (resolvedAt !== null && !hasLasted(notice)) facts.push(["resolved", compose`at ${asTime(resolvedAt)}`]);
   if (isSuperseded(notice)) facts.push(["continued", "in a newer notice"]);
   return facts;
 }
 
-function describePast(notice: Notice, title: string): string {
+function describePast(notice: Notice, title: string): Text {
   if (hasLasted(notice)) return removeCluster(notice);
-  return title.endsWith(notice.title) ? notice.text : `${toSentence(removeCluster(notice))} ${notice.text}`;
+  return title.endsWith(notice.title) ? notice.text : compose`${toSentence(removeCluster(notice))} ${notice.text}`;
 }
 
 /** Whether it was closed because a newer notice with the same key replaced it. */

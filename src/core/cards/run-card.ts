@@ -1,7 +1,7 @@
-import { formatStartTime } from "../command/start-time.ts";
+import { asStartTime } from "../command/start-time.ts";
 import { shortHash } from "../run/audit.ts";
 import type { Card, CardState, CardStep } from "./card.ts";
-import { summarizeFailure } from "../util/errors.ts";
+import { composeFailureSummary } from "../util/errors.ts";
 import { describeAlone, type ApprovalView } from "../run/approval.ts";
 import { describeRequester, type RunView, type StepView } from "../run/run-events.ts";
 import type { Drawing, TimelineDrawing, TimelineStep } from "./drawing.ts";
@@ -12,6 +12,8 @@ import { commandLineOf, formatFullCommand } from "./run-queue-position.ts";
 import { createQuestion, listAgentReason, splitSentence } from "./run-question.ts";
 import { runActions, visibleDiff } from "./run-actions.ts";
 import { joinWithAnd, pluralize } from "../util/format.ts";
+import { compose, plainText, type Text } from "../util/text.ts";
+import { asCommand } from "../util/spans.ts";
 import { toCardTable } from "./table.ts";
 import { findResultState } from "./result-state.ts";
 
@@ -69,43 +71,46 @@ function stateOf(view: RunView): CardState {
 }
 
 /** The result in one line; the hint of a failure is its next step, its state a fact, and its output the text. */
-function verdictOf(view: RunView): string {
+function verdictOf(view: RunView): Text {
   const { failure, result, state } = view;
   if (failure === null) return result?.brief?.verdict ?? describeRunState(view);
   // Where it was cancelled, the checklist says.
-  return state === "cancelled" ? failure.message : summarizeFailure(failure);
+  return state === "cancelled" ? failure.message : composeFailureSummary(failure);
 }
 
 function factsOf(view: RunView): Card["facts"] {
   const { approval } = view;
-  const facts: [string, string][] = [["run", `${view.id}, started by ${describeRequester(view)}`]];
+  const facts: [string, Text][] = [["run", `${view.id}, started by ${describeRequester(view)}`]];
   // An open question has the reason, too.
   if (view.state !== "waiting") facts.push(...listAgentReason(view));
   if (chooseTitle(view) !== formatFullCommand(view)) facts.push(["command", formatFullCommand(view)]);
   if (view.failure?.state !== undefined) facts.push(["state", view.failure.state]);
   if (view.startTime !== undefined && view.finishedAt !== null)
-    facts.push(["scheduled", `for ${formatStartTime(view.startTime)}`]);
+    facts.push(["scheduled", compose`for ${asStartTime(view.startTime)}`]);
   if (view.resumes !== null) facts.push(["resumes", `run ${shortId(view.resumes)}`]);
   if (view.resumed > 0) facts.push(["resumed", `${pluralize(view.resumed, "time")} after an interruption`]);
   if (approval !== null) facts.push(...approvalFacts(approval, view));
   if (view.glass !== null) {
     const { reason, review, acknowledgedBy } = view.glass;
-    const status = acknowledgedBy === null ? `needs review: /reviews ack ${review}` : `reviewed by ${acknowledgedBy}`;
-    facts.push(["BREAK-GLASS", `approved by ${describeAlone(view.glass)} alone: ${reason} (${status})`]);
+    const status =
+      acknowledgedBy === null
+        ? compose`needs review: ${asCommand(`/reviews ack ${review}`)}`
+        : `reviewed by ${acknowledgedBy}`;
+    facts.push(["BREAK-GLASS", compose`approved by ${describeAlone(view.glass)} alone: ${reason} (${status})`]);
   }
   if (view.head !== null) facts.push(["audit", shortHash(view.head)]);
   return facts;
 }
 
-function approvalFacts(approval: ApprovalView, { state, glass }: RunView): [string, string][] {
+function approvalFacts(approval: ApprovalView, { state, glass }: RunView): [string, Text][] {
   const isOpen = state === "waiting";
   const { plan, question, votes, verdict: outcome, by, refused } = approval;
-  const facts: [string, string][] = [];
+  const facts: [string, Text][] = [];
   // An open question says both, too.
   if (plan !== null && !isOpen) facts.push(["plan", splitSentence(plan.summary)[0]]);
   if (plan !== null && !isOpen && plan.monthlyUsd !== null) facts.push(["price", formatPrice(plan.monthlyUsd)]);
   if (question !== null && isOpen)
-    facts.push(...question.evidence.facts.map(([name, value]): [string, string] => [name, value]));
+    facts.push(...question.evidence.facts.map(([name, value]): [string, Text] => [name, value]));
   // A break-glass approval has a fact of its own.
   if (outcome === "approved" && (votes.length > 0 || by !== glass?.actor)) {
     const names = votes.length > 0 ? votes.map(({ actor }) => actor) : [by ?? "unknown"];
@@ -134,10 +139,10 @@ function stepOf(view: RunView, step: StepView): CardStep {
 }
 
 /** Empty for the plan and for the failure that ended the run, which the card says elsewhere. */
-function sentenceOf({ failure: ended, approval }: RunView, { failure, sentence }: StepView): string {
-  if (failure === null) return sentence === approval?.plan?.summary ? "" : sentence;
-  const text = summarizeFailure(failure);
-  return ended !== null && text === summarizeFailure(ended) ? "" : text;
+function sentenceOf({ failure: ended, approval }: RunView, { failure, sentence }: StepView): Text {
+  if (failure === null) return plainText(sentence) === plainText(approval?.plan?.summary ?? "") ? "" : sentence;
+  const text = composeFailureSummary(failure);
+  return ended !== null && plainText(text) === plainText(composeFailureSummary(ended)) ? "" : text;
 }
 
 /** For pages, which have no thread: the picture of the result, or else the timeline of a finished change. */

@@ -1,6 +1,7 @@
 import { describeFailure } from "../util/errors.ts";
 import { formatElapsed } from "../util/format.ts";
-import type { Result } from "../run/playbook.ts";
+import { compose, plainText, toPlain } from "../util/text.ts";
+import type { PlainResult, Result } from "../run/playbook.ts";
 import type { RunView } from "../run/run-events.ts";
 import { describeLosses } from "./impact.ts";
 import { formatPlan } from "./plan-lines.ts";
@@ -15,8 +16,10 @@ export function runDetails(view: RunView): Result {
   const { approval, result, losses } = view;
   const plan = approval?.plan ?? null;
   const text = [
-    describeLosses(losses ?? []),
-    ...(result === null ? (plan?.explanation ?? []) : [result.confidential, result.text, ...listOtherLinks(result)]),
+    plainText(describeLosses(losses ?? [])),
+    ...(result === null
+      ? (plan?.explanation ?? [])
+      : [result.confidential, result.text, ...listOtherLinks(toPlain(result))]),
     view.isRestricted && withheldNote,
   ]
     .filter(Boolean)
@@ -25,7 +28,7 @@ export function runDetails(view: RunView): Result {
   const table = (isTableLeftOut ? result?.table : undefined) ?? stepTable(view);
   return {
     ok: true,
-    verdict: `${commandLineOf(view)}: ${describeRunState(view) || view.state}`,
+    verdict: compose`${commandLineOf(view)}: ${describeRunState(view) || view.state}`,
     ...((!view.isRestricted || view.steps.length > 0) && { table }),
     ...(text !== "" && { text }),
     diff: result?.diff ?? (plan === null ? [] : formatPlan(plan)),
@@ -34,7 +37,7 @@ export function runDetails(view: RunView): Result {
 }
 
 /** What a channel's card shows without its private link, apart from the verdict and the text. */
-const listOtherLinks = ({ brief, manualStep }: Result): string[] =>
+const listOtherLinks = ({ brief, manualStep }: PlainResult): string[] =>
   [brief?.verdict, ...(brief?.facts ?? []).map((fact) => fact.join(": ")), manualStep].flatMap((text) =>
     text !== undefined && hasPrivateLink(text) ? text : [],
   );
@@ -43,7 +46,7 @@ const stepTable = ({ steps }: RunView): Table => ({
   columns: ["step", "result", "time"],
   rows: steps.map(({ title, state, sentence, failure, seconds }) => [
     title,
-    failure === null ? sentence || state : describeFailure(failure),
+    failure === null ? plainText(sentence) || state : describeFailure(failure),
     seconds === null ? "" : formatElapsed(seconds * 1000),
   ]),
 });

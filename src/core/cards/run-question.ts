@@ -1,9 +1,10 @@
 import { describeRequester, type RunOrigin } from "../run/run-events.ts";
-import { formatStartTime } from "../command/start-time.ts";
+import { asStartTime } from "../command/start-time.ts";
 import { findTimeInProse, findPeriodInProse, isStartTime } from "../command/time-words.ts";
 import { confirmationText, describeApprovers, describeConditions } from "../run/approval-requirement.ts";
 import type { ApprovalView } from "../run/approval.ts";
-import { formatUtcTime } from "../util/format.ts";
+import { compose, joinText, plainText, sliceText, type Text } from "../util/text.ts";
+import { asTime } from "../util/spans.ts";
 import type { Plan } from "../run/plan.ts";
 import type { CardQuestion } from "./card.ts";
 import { describeImpact } from "./impact.ts";
@@ -15,19 +16,19 @@ export function createQuestion(approval: ApprovalView, run: Pick<RunOrigin, "sta
   const { startTime } = run;
   const { id, plan, question, risk, need: requirement, votes, requester, reason, drift } = approval;
   const [subject, remarks] = question === null ? splitSentence(plan?.summary ?? "") : [question.question, ""];
-  const effect = joinFilled([reason, subject]);
+  const effect = joinText([reason, subject]);
   const approvers = describeApprovers(requirement, votes);
   const cost = plan === null ? undefined : describeCost(plan);
-  const expiry = formatUtcTime(Date.parse(approval.expiresAt));
+  const expiry = asTime(Date.parse(approval.expiresAt));
   const otherwise = question === null ? "" : `; then ${question.otherwise}`;
   const reading = startTime === undefined && plan !== null ? describeTimeWords(plan) : undefined;
-  const notes = joinFilled([
+  const notes = joinText([
     reading,
     plan && describePeriodWords(plan),
     remarks,
     ...describeConditions(requirement, votes, requester),
   ]);
-  const start = startTime === undefined || plan === null ? undefined : formatStartTime(startTime);
+  const start = startTime === undefined || plan === null ? undefined : asStartTime(startTime);
   const { lines, left } = plan === null ? { lines: [], left: 0 } : summarizePlan(plan);
   const warnings = (plan?.warnings ?? []).map((warning) => ["Careful", warning] as const);
   const losses = (plan ?? question)?.losses;
@@ -38,16 +39,16 @@ export function createQuestion(approval: ApprovalView, run: Pick<RunOrigin, "sta
       : [["Proposed by", describeRequester({ ...run, actor: requester })] as const, ...listAgentReason(run)];
   return {
     id,
-    text: joinFilled([
+    text: joinText([
       effect,
-      ...warnings.map((field) => field.join(": ")),
-      start && `Starts on ${start}.`,
+      ...warnings.map((field) => joinText(field, ": ")),
+      start && compose`Starts on ${start}.`,
       ...proposal.map((field) => `${field.join(": ")}.`),
       `Needs approval from ${approvers}.`,
       (plan?.impact ?? losses?.[0]) && impact,
       notes,
       cost && `Cost: ${cost}.`,
-      `Expires at ${expiry}${otherwise}.`,
+      compose`Expires at ${expiry}${otherwise}.`,
     ]),
     effect,
     fields: [
@@ -57,7 +58,7 @@ export function createQuestion(approval: ApprovalView, run: Pick<RunOrigin, "sta
       ...(cost === undefined ? [] : [["Cost", cost] as const]),
       ...proposal,
       [votes.length === 0 ? "Approver" : "Waiting for", approvers],
-      ["Approve by", expiry + otherwise],
+      ["Approve by", compose`${expiry}${otherwise}`],
     ],
     notes,
     changes: left === 0 ? lines : [...lines, `… and ${left} more`],
@@ -94,8 +95,6 @@ function describePeriodWords({ input }: Plan): string | undefined {
   );
 }
 
-const joinFilled = (parts: readonly (string | null | undefined)[]): string => parts.filter(Boolean).join(" ");
-
 /** How the monthly bill changes, and what the cluster costs then; `undefined` if the plan knows of no costs. */
 function describeCost({ cost, creates, deletes, monthlyUsd }: Plan): string | undefined {
   const change = cost ?? describeMachineCosts(creates, deletes);
@@ -122,7 +121,8 @@ export function describeCostChange(before: number | null, after: number | null):
 }
 
 /** The first sentence, and the others. */
-export function splitSentence(text: string): readonly [first: string, rest: string] {
-  const [first] = /^.*?[.?!](?= )/.exec(text) ?? [text];
-  return [first, text.slice(first.length).trim()];
+export function splitSentence(text: Text): readonly [first: Text, rest: Text] {
+  const [withSpace, first] = /^(.*?[.?!]) \s*/.exec(plainText(text)) ?? [];
+  if (withSpace === undefined || first === undefined) return [text, ""];
+  return [sliceText(text, 0, first.length), sliceText(text, withSpace.length, plainText(text).trimEnd().length)];
 }

@@ -1,6 +1,7 @@
-import { formatUtcTime, formatDateTime } from "../util/format.ts";
 import { findManualCommand } from "../run/unattended-runs.ts";
 import type { Json } from "../util/json.ts";
+import { compose, type Text } from "../util/text.ts";
+import { asTime, asDateTime } from "../util/spans.ts";
 
 /** The fields of a run that make up its command line. */
 interface RunSubject {
@@ -43,21 +44,21 @@ export interface QueuePosition {
 }
 
 /** `prod is locked by bob since 2026-01-01 14:03 UTC: new disk`, on one line. */
-export function describeLock({ cluster, actor, reason, since }: Lock): string {
+export function describeLock({ cluster, actor, reason, since }: Lock): Text {
   const subject = cluster === null ? "All clusters are frozen" : `${cluster} is locked`;
-  return `${subject} by ${actor} since ${formatDateTime(Date.parse(since))}: ${reason.replaceAll(/\s+/g, " ")}`;
+  return compose`${subject} by ${actor} since ${asDateTime(Date.parse(since))}: ${reason.replaceAll(/\s+/g, " ")}`;
 }
 
 /** `2nd in the queue, after /cluster build prod, started by alice at 14:03 UTC`. */
-export function describeQueuePosition({ position, behind }: QueuePosition): string {
+export function describeQueuePosition({ position, behind }: QueuePosition): Text {
   // Beyond nine, only every tenth or hundredth move is reported.
   const place = `${position > 9 ? "about " : ""}${formatOrdinal(position)} in the queue`;
-  if (behind.kind === "lock") return `${place}. ${describeLock(behind)}`;
+  if (behind.kind === "lock") return compose`${place}. ${describeLock(behind)}`;
   if (behind.kind === "places") return `${place}, until one of ${behind.count} runs for other sites ends`;
   if (behind.kind === "withheld")
     return `${place}, until ${behind.isLock ? "an operator unlocks the cluster" : "other work on the cluster has ended"}`;
   const verb = behind.isQueued === true ? "queued" : "started";
-  return `${place}, after ${commandLineOf(behind)}, ${verb} by ${behind.actor} at ${formatUtcTime(Date.parse(behind.since))}`;
+  return compose`${place}, after ${commandLineOf(behind)}, ${verb} by ${behind.actor} at ${asTime(Date.parse(behind.since))}`;
 }
 
 /** A playbook named with one word belongs to `/cluster`; other names are those of the command. */

@@ -1,11 +1,12 @@
-import type { Result } from "../run/playbook.ts";
+import type { PlainResult } from "../run/playbook.ts";
 import type { RunView } from "../run/run-events.ts";
 import { describeRunState } from "./run-summary.ts";
+import { plainText, toPlain } from "../util/text.ts";
 
 /** How a run ended, also when it did not come to its own end; `null` while it goes on. */
-export function resultOf(view: RunView): Result | null {
+export function resultOf(view: RunView): PlainResult | null {
   if (view.finishedAt === null) return null;
-  const verdict = describeRunState(view);
+  const verdict = plainText(describeRunState(view));
   const data = {
     run: view.id,
     changed: view.changed,
@@ -15,5 +16,5 @@ export function resultOf(view: RunView): Result | null {
   const { result } = view;
   if (result === null) return { ok: false, verdict, data, ...(view.failure?.next && { next: view.failure.next }) };
   const own = typeof result.data === "object" && result.data !== null && !Array.isArray(result.data) ? result.data : {};
-  return { ...result, data: { ...data, ...own } };
+  return { ...toPlain(result), data: { ...data, ...own } };
 }

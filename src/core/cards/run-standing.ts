@@ -1,5 +1,6 @@
 import { describeRequirement } from "../run/approval-requirement.ts";
 import { formatAgo } from "../util/format.ts";
+import { plainText } from "../util/text.ts";
 import type { RunView } from "../run/run-events.ts";
 import { describeRunState } from "./run-summary.ts";
 
@@ -11,7 +12,7 @@ export function describeStanding(run: RunView, reader: string, now: number): str
 
 function describeWait(run: RunView, reader: string): string {
   const { approval, state } = run;
-  if (state !== "waiting" || approval === null) return describeRunState(run) || "It is running.";
+  if (state !== "waiting" || approval === null) return plainText(describeRunState(run)) || "It is running.";
   const { need, votes, requester } = approval;
   const limit = `until ${approval.expiresAt.slice(11, 16)} UTC`;
   const isReaders = need.who.includes(reader) && votes.every(({ actor }) => actor !== reader);

@@ -1,8 +1,10 @@
-import { formatStartTime } from "../command/start-time.ts";
+import { asStartTime } from "../command/start-time.ts";
 import { findManualCommand } from "../run/unattended-runs.ts";
 import { isScheduled, type RunView } from "../run/run-events.ts";
-import { describeFailure } from "../util/errors.ts";
+import { composeFailure } from "../util/errors.ts";
 import { joinWithAnd, pluralize } from "../util/format.ts";
+import { compose, joinText, type Text } from "../util/text.ts";
+import { asCommand } from "../util/spans.ts";
 import { describeQueuePosition } from "./run-queue-position.ts";
 
 /** The beginning of a run's id, long enough for commands. */
@@ -13,17 +15,17 @@ export const nameRunState = ({ state, result }: Pick<RunView, "state" | "result"
   state === "done" && result?.ok === false ? "problems" : state;
 
 /** How a run stands or ended, with all that is known about a failure; empty while it runs. */
-export function describeRunState(view: RunView): string {
+export function describeRunState(view: RunView): Text {
   const { failure, state, waits, stoppedBy, finishedAt, result } = view;
   if (failure !== null) {
     const { output } = failure;
-    return describeFailure(failure) + (output === undefined ? "" : ` Output: ${output.trim().slice(-400)}`);
+    return joinText([composeFailure(failure), output !== undefined && `Output: ${output.trim().slice(-400)}`]);
   }
   if (state === "rejected") return "Rejected; nothing was changed.";
   if (state === "expired") return "The approval expired; nothing was changed.";
   if (state === "cancelled") return "Cancelled.";
   if (view.startTime !== undefined && isScheduled(view))
-    return `Approved. It starts on ${formatStartTime(view.startTime)}.`;
+    return compose`Approved. It starts on ${asStartTime(view.startTime)}.`;
   if (state === "waiting" && view.approval === null) return "It waits for an approval.";
   if (waits !== null) return describeQueuePosition(waits);
   if (stoppedBy !== null && finishedAt === null) return `Cancelled by ${stoppedBy}; stops after the current change.`;
@@ -67,13 +69,13 @@ function joinTitles(steps: RunView["steps"]): string {
 /** How to continue or undo a stopped run, one sentence. */
 export function describeNextSteps(
   view: Pick<RunView, "id" | "cluster" | "risk" | "changed" | "playbook" | "input">,
-): string {
+): Text {
   const manual = findManualCommand(view);
-  if (manual !== undefined) return `To continue, run ${manual}.`;
+  if (manual !== undefined) return compose`To continue, run ${asCommand(manual)}.`;
   const { id, cluster, risk, changed } = view;
   const undo =
     cluster !== null && risk === "reversible" && changed > 0
-      ? `; to undo the changes, restore the previous settings in nonet.yaml and run /cluster build ${cluster}`
+      ? compose`; to undo the changes, restore the previous settings in nonet.yaml and run ${asCommand(`/cluster build ${cluster}`)}`
       : "";
-  return `To continue, run /runs resume ${shortId(id)}${undo}.`;
+  return compose`To continue, run ${asCommand(`/runs resume ${shortId(id)}`)}${undo}.`;
 }

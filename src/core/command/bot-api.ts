@@ -9,7 +9,7 @@ import type { Option } from "./option.ts";
 import type { ChannelRef } from "../run/notifier.ts";
 import type { BackupSummary } from "../monitoring/monitoring.ts";
 import type { Notice } from "../monitoring/notice.ts";
-import type { Result } from "../run/playbook.ts";
+import type { PlainResult } from "../run/playbook.ts";
 import type { AuditPage, AuditQuery } from "../run/audit.ts";
 import type { Failure } from "../util/errors.ts";
 import type { ListedSite, SiteAction } from "./site-actions.ts";
@@ -23,7 +23,7 @@ export type SubmitResult =
   | {
       readonly kind: "answer";
       readonly card: Card;
-      readonly result: Result;
+      readonly result: PlainResult;
       readonly shared: boolean;
       /** The mistake that this answer explains. */
       readonly failure?: Failure;
@@ -47,7 +47,7 @@ export interface KnownRun {
 /** A run's card; `result` is `null` until the run has ended. */
 export interface RunState {
   readonly card: Card;
-  readonly result: Result | null;
+  readonly result: PlainResult | null;
 }
 
 /** The message a button was pressed under, by the platform's own ids. */

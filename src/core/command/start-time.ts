@@ -6,6 +6,8 @@ import { OpsError } from "../util/errors.ts";
 import { toSingleLine } from "../util/format.ts";
 import { findMoment } from "../util/moment.ts";
 import { dayMs } from "../util/time-units.ts";
+import type { Text } from "../util/text.ts";
+import { asDateTime } from "../util/spans.ts";
 import type { Command } from "./command.ts";
 import { badTime, pastExamples, readSaidMoment } from "./said-moment.ts";
 
@@ -69,3 +71,7 @@ export function formatStartTime({ at, zone: named }: StartTime): string {
   const weekday = (weekdays[moment.dayOfWeek - 1] ?? "").replace(/^./, (letter) => letter.toUpperCase());
   return `${weekday} ${moment.toPlainDateTime().toString({ smallestUnit: "minute" }).replace("T", " ")} ${named}`;
 }
+
+/** The same for a card. A time zone that somebody chose is shown as it is; UTC is only the default, so chats localize it. */
+export const asStartTime = (start: StartTime): Text =>
+  start.zone === "UTC" ? asDateTime(start.at, formatStartTime(start)) : formatStartTime(start);

@@ -2,6 +2,7 @@ import type { ListedSite, SiteAction } from "./site-actions.ts";
 import type { Card } from "../cards/card.ts";
 import type { AuditPage } from "../run/audit.ts";
 import type { Failure, RefusedField } from "../util/errors.ts";
+import type { Text } from "../util/text.ts";
 
 /** Data between the bot and the page. Times are milliseconds since 1970. */
 
@@ -83,7 +84,7 @@ export interface PageState {
   readonly runs: readonly RunSummary[];
   /** The latest finished runs, newest first. */
   readonly ended: readonly RunSummary[];
-  readonly locks: readonly string[];
+  readonly locks: readonly Text[];
   readonly notices: readonly NoticeSummary[];
   /** The run that the page shows; `null` on other pages. */
   readonly run: { readonly card: Card; readonly picture: PictureRef | null; readonly problem: Problem | null } | null;

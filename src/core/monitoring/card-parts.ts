@@ -1,4 +1,5 @@
 import type { Notice } from "./notice.ts";
+import { toPlain } from "../util/text.ts";
 
 const partNames = [
   /** The title of the card, short and without the cluster. The notice keeps its full title for lists and scripts. */
@@ -23,6 +24,6 @@ export const writeCardParts = (parts: CardParts): Notice["facts"] =>
   Object.entries(parts).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
 
 /** Of two with the same name, the later one counts. */
-export const readCardParts = ({ facts }: Pick<Notice, "facts">): CardParts => Object.fromEntries(facts);
+export const readCardParts = ({ facts }: Pick<Notice, "facts">): CardParts => Object.fromEntries(toPlain(facts));
 
 export const isCardPart = (name: string): boolean => partNames.some((part) => part === name);

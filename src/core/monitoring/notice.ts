@@ -3,6 +3,7 @@ import type { CardAction, SuggestedCommand } from "../command/action.ts";
 import type { ChannelRef } from "../command/channel-ref.ts";
 import { formatDuration, formatUtcTime } from "../util/format.ts";
 import type { Json } from "../util/json.ts";
+import { plainText, toPlain, type Text } from "../util/text.ts";
 import type { Table } from "../cards/table.ts";
 
 /** Subjects of notifications: finished runs, failed runs, break-glass approvals, audit log hashes, monitoring alerts. */
@@ -27,9 +28,9 @@ export interface NoticeInput {
   /** Without a full stop: `build demo failed`. */
   readonly title: string;
   /** One or two sentences. */
-  readonly text: string;
+  readonly text: Text;
   /** Some have a place of their own on the card; see `CardParts`. */
-  readonly facts?: readonly (readonly [name: string, value: string])[];
+  readonly facts?: readonly (readonly [name: string, value: Text])[];
   /** Buttons of the run's card, shown while the notice is open. */
   readonly actions?: readonly CardAction[];
   /** Suggested commands, shown while the notice is open. */
@@ -61,7 +62,7 @@ export interface NoticeResolution extends Pick<NoticeInput, "timeline"> {
   /** Replaces the words and facts of a card that has told one stage after the other. */
   readonly summary?: Pick<NoticeInput, "key" | "title" | "text">;
   /** Added to those of the notice. */
-  readonly facts: readonly (readonly [name: string, value: string])[];
+  readonly facts: readonly (readonly [name: string, value: Text])[];
   /** Text to add to the notice. */
   readonly line: string | null;
 }
@@ -125,7 +126,7 @@ export const isTaken = ({ topic, severity, cluster, acknowledgedBy, resolvedAt }
 
 /** `#ops in Slack is not accepting messages from Nonet since 03:04 UTC (2 h): That channel is archived.` */
 export const describeClosedChannel = ({ title, text, firstAt }: Notice, now: number): string =>
-  `${title} since ${formatUtcTime(firstAt)} (${formatDuration(now - firstAt)}): ${text}`;
+  `${title} since ${formatUtcTime(firstAt)} (${formatDuration(now - firstAt)}): ${plainText(text)}`;
 
 /** Finds and acknowledges notices. */
 export interface Notices {
@@ -165,7 +166,8 @@ export const noticeToJson = ({ id, key, topic, severity, cluster, title, count, 
 });
 
 /** Why a notice has ended although its problem may not have: `alice drained db2`. */
-export const findClosingReason = ({ facts }: Notice): string | undefined => new Map(facts).get("closed because");
+export const findClosingReason = ({ facts }: Notice): string | undefined =>
+  new Map(toPlain(facts)).get("closed because");
 
 /** The first of its commands that does more than mute it. */
 export const findHelpfulCommand = ({ next }: Notice): SuggestedCommand | undefined =>

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { sha256 } from "../util/hash.ts";
 import { canonicalJson, type Json } from "../util/json.ts";
+import { compose, joinText, plainText, Text } from "../util/text.ts";
 import { Disruption } from "../cluster/disruption.ts";
 import { Change } from "../cluster/operation.ts";
 import { Loss } from "./loss.ts";
@@ -62,9 +63,9 @@ export const Plan = z.object({
   input: z.custom<Json>(),
   risk: Risk,
   /** The effect in one sentence; further ones say what else the decision needs. */
-  summary: z.string(),
+  summary: Text,
   /** What nobody should overlook, a sentence each. Cards put “Careful:” before them. */
-  warnings: z.array(z.string()).readonly().exactOptional(),
+  warnings: z.array(Text).readonly().exactOptional(),
   /** What is good to know, but decides nothing. In chats it is in the thread. */
   explanation: z.array(z.string()).readonly().exactOptional(),
   /** What visitors notice, in a sentence or two; losses are not repeated here. Without it, cards say what the risk allows. */
@@ -143,7 +144,7 @@ interface PlannedPlaybook<I> {
 
 /** Summary, warnings and explanation as one paragraph. */
 export const describePlan = ({ summary, warnings = [], explanation = [] }: Plan): string =>
-  [summary, ...warnings.map((warning) => `Careful: ${warning}`), ...explanation].join(" ");
+  plainText(joinText([summary, ...warnings.map((warning) => compose`Careful: ${warning}`), ...explanation]));
 
 /** Whether a plan has no changes. */
 export function isEmptyPlan(plan: Plan): boolean {

@@ -14,6 +14,7 @@ import type { SiteScope } from "./site-scope.ts";
 import type { StepContext } from "./step-context.ts";
 import type { Table } from "../cards/table.ts";
 import { endSentence, joinWithAnd } from "../util/format.ts";
+import type { Text, Plain } from "../util/text.ts";
 import { clusterOptions } from "../command/option.ts";
 
 /** A named procedure with typed input: plans its changes, then runs as a series of durable steps. */
@@ -155,7 +156,7 @@ export function nodeStep({ name: node }: { readonly name: string }, name: string
 /** The result of a completed step. */
 export interface StepOutcome<T> {
   /** One sentence for the checklist: what was found or changed. */
-  readonly sentence: string;
+  readonly sentence: Text;
   /** Plain JSON without secrets: it is stored, and returned again at replay. */
   readonly value?: T;
   /** Number of changes; default 0. */
@@ -199,16 +200,16 @@ export interface Run {
 export interface Result {
   readonly ok: boolean;
   /** The summary, one line. */
-  readonly verdict: string;
+  readonly verdict: Text;
   readonly table?: Table;
   /** What the card shows instead of `verdict` and `table`, which `/runs details` has. */
   readonly brief?: {
-    readonly verdict: string;
+    readonly verdict: Text;
     readonly table?: Table;
     /** What it means for visitors, one sentence above the verdict. */
-    readonly impact?: string;
+    readonly impact?: Text;
     /** In place of `text`, where that is prose. */
-    readonly facts?: readonly (readonly [name: string, value: string])[];
+    readonly facts?: readonly (readonly [name: string, value: Text])[];
     /** In place of `text`, beside `facts`. */
     readonly text?: string;
     /** `warning`: bad news, although the result is `ok` for scripts. `advice`: good news, whose text asks for something. */
@@ -235,6 +236,9 @@ export interface Result {
   /** Structured data for `--json`. */
   readonly data?: Json;
 }
+
+/** A result as scripts, terminals and agents get it. */
+export type PlainResult = Plain<Result>;
 
 /** A result that names commands for what may be wrong. */
 export type HelpfulResult = Result & ({ readonly ok: true } | { readonly next: readonly SuggestedCommand[] });

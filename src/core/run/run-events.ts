@@ -1,6 +1,7 @@
 import { applyApprovalEvent, type ApprovalEvent, type ApprovalView } from "./approval.ts";
 import type { Failure } from "../util/errors.ts";
 import { canonicalJson, type Json } from "../util/json.ts";
+import type { Text } from "../util/text.ts";
 import type { QueuePosition } from "../cards/run-queue-position.ts";
 import type { Loss } from "./loss.ts";
 import type { Risk } from "./risk.ts";
@@ -63,11 +64,11 @@ export type RunEventBody =
   /** A person cancelled the running run: it stops after the current change. */
   | { readonly kind: "run.stopping"; readonly actor: string }
   | ({ readonly kind: "step.started"; readonly asks?: boolean } & StepName)
-  | { readonly kind: "step.said"; readonly name: string; readonly sentence: string; readonly isFinding?: true }
+  | { readonly kind: "step.said"; readonly name: string; readonly sentence: Text; readonly isFinding?: true }
   | {
       readonly kind: "step.finished";
       readonly name: string;
-      readonly sentence: string;
+      readonly sentence: Text;
       readonly changed: number;
       readonly seconds: number;
     }
@@ -92,7 +93,7 @@ export interface StepView {
   /** Whether it waits for an approval. */
   readonly asks: boolean;
   /** Its outcome or latest progress report; empty at first. */
-  readonly sentence: string;
+  readonly sentence: Text;
   readonly failure: Failure | null;
   readonly changed: number;
   readonly startedAt: string;

@@ -1,4 +1,5 @@
 import type { SuggestedCommand } from "../command/action.ts";
+import { joinText, plainText, type Text } from "./text.ts";
 
 /** An option of a command, or a field of a form, whose value was refused. */
 export interface RefusedField {
@@ -12,7 +13,7 @@ export interface OpsErrorOptions {
   /** Stable and machine-readable: `host_key_changed`, `not_converged`, `cloud_unauthorized`. */
   readonly code: string;
   /** One sentence: what failed and why. */
-  readonly message: string;
+  readonly message: Text;
   /** The node it failed on. */
   readonly node?: string;
   /** What to do next, one sentence. */
@@ -31,6 +32,8 @@ export interface OpsErrorOptions {
 /** An error with everything an operator needs: what failed, where, the state things are in, and the next step. */
 export class OpsError extends Error {
   readonly code: string;
+  /** Only set where the message has spans. */
+  declare readonly richMessage: Text | undefined;
   readonly node: string | undefined;
   readonly hint: string | undefined;
   readonly state: string | undefined;
@@ -39,8 +42,10 @@ export class OpsError extends Error {
   declare readonly next: readonly SuggestedCommand[] | undefined;
   declare readonly fields: readonly RefusedField[] | undefined;
 
-  constructor(parts: OpsErrorOptions) {
-    super(parts.message, { cause: parts.cause });
+  constructor(parts: OpsErrorOptions & Pick<Failure, "richMessage">) {
+    super(plainText(parts.message), { cause: parts.cause });
+    const message = readMessage(parts);
+    if (typeof message !== "string") this.richMessage = message;
     this.name = "OpsError";
     this.code = parts.code;
     this.node = parts.node;
@@ -53,7 +58,15 @@ export class OpsError extends Error {
 }
 
 /** An `OpsError` as plain JSON, as stored in the journal. */
-export type Failure = Omit<OpsErrorOptions, "cause">;
+export interface Failure extends Omit<OpsErrorOptions, "cause" | "message"> {
+  readonly message: string;
+  /** The same with its spans, for cards. */
+  readonly richMessage?: Text;
+}
+
+/** The message with its spans. Code that rewords a failure replaces only `message`, and the new words count then. */
+const readMessage = ({ message, richMessage }: Pick<Failure, "richMessage"> & { readonly message: Text }): Text =>
+  richMessage !== undefined && plainText(richMessage) === message ? richMessage : message;
 
 /** Whether a node did not answer at all, or no longer: it may be off, and what it did is not known. */
 export const isUnreachable = ({ code }: Pick<Failure, "code">): boolean =>
@@ -72,10 +85,11 @@ const isFieldList = (fields: unknown): fields is readonly RefusedField[] =>
 /** Converts anything thrown into a failure. Whatever is neither `OpsError` nor a cancellation is reported as a bug. */
 export function toFailure(thrown: unknown): Failure {
   if (thrown instanceof OpsError) {
-    const { code, message, node, hint, state, output, next, fields } = thrown;
+    const { code, message, richMessage, node, hint, state, output, next, fields } = thrown;
     return {
       code,
       message,
+      ...(richMessage === undefined ? {} : { richMessage }),
       ...(node === undefined ? {} : { node }),
       ...(hint === undefined ? {} : { hint }),
       ...(state === undefined ? {} : { state }),
@@ -105,10 +119,14 @@ export function readField<T>(name: string, read: () => T): T {
 }
 
 /** What failed, and on which node; cards show state, next step and output on their own. */
-export const summarizeFailure = ({ node, message }: Failure): string =>
-  node === undefined ? message : `${node}: ${message}`;
+export const composeFailureSummary = (failure: Failure): Text => joinText([failure.node, readMessage(failure)], ": ");
 
-/** Formats a failure as text: node, message, state, hint. */
-export function describeFailure(failure: Failure): string {
-  return [summarizeFailure(failure), failure.state, failure.hint].filter((part) => part !== undefined).join(" ");
-}
+/** A whole failure for a card: node, message, state, hint. */
+export const composeFailure = (failure: Failure): Text =>
+  joinText([composeFailureSummary(failure), failure.state, failure.hint]);
+
+/** `composeFailureSummary` as plain text. */
+export const summarizeFailure = (failure: Failure): string => plainText(composeFailureSummary(failure));
+
+/** `composeFailure` as plain text. */
+export const describeFailure = (failure: Failure): string => plainText(composeFailure(failure));

@@ -1,18 +1,27 @@
+import { compose, joinText, plainText, type Text, type TextLike } from "./text.ts";
+
 /** `1 node`, `3 nodes`. */
 export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** With a full stop, unless it ends already. */
-export const endSentence = (text: string): string => (/[.?!]$/.test(text) ? text : `${text}.`);
+export const endSentence = <T extends Text>(text: T): TextLike<T> =>
+  (/[.?!]$/.test(plainText(text)) ? text : compose`${text}.`) as TextLike<T>;
 
 const or = new Intl.ListFormat("en", { type: "disjunction" });
 const and = new Intl.ListFormat("en", { type: "conjunction" });
 
 /** `a, b, or c`. */
-export const joinWithOr = (items: readonly string[]): string => or.format(items);
+export const joinWithOr = <T extends Text>(items: readonly T[]): TextLike<T> => formatList(or, items);
 /** `a, b, and c`. */
-export const joinWithAnd = (items: readonly string[]): string => and.format(items);
+export const joinWithAnd = <T extends Text>(items: readonly T[]): TextLike<T> => formatList(and, items);
+
+function formatList<T extends Text>(format: Intl.ListFormat, items: readonly T[]): TextLike<T> {
+  const parts = format.formatToParts(items.map((_, index) => String(index)));
+  const texts = parts.map(({ type, value }) => (type === "element" ? items[Number(value)] : value));
+  return joinText(texts, "") as TextLike<T>;
+}
 
 /** What moves a cursor or colours text (ECMA-48, 5.4), and marks that change the direction of the text around them. */
 const terminalControls =

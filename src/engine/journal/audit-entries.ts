@@ -1,6 +1,7 @@
 import type { AuditEntry } from "#core/run/audit.ts";
 import { sha256 } from "#core/util/hash.ts";
 import type { Json } from "#core/util/json.ts";
+import { plainText } from "#core/util/text.ts";
 import type { RunEventBody } from "#core/run/run-events.ts";
 import { describePlan } from "#core/run/plan.ts";
 
@@ -37,10 +38,10 @@ function auditedFields(event: RunEventBody): Readonly<Record<string, Json>> | un
       return { resumed: event.resumed };
     case "run.finished": {
       const { outcome, result, failure, changed } = event;
-      return { outcome, sentence: failure?.message ?? result?.verdict ?? "", changed };
+      return { outcome, sentence: failure?.message ?? plainText(result?.verdict ?? ""), changed };
     }
     case "step.finished":
-      return { step: event.name, sentence: event.sentence, changed: event.changed };
+      return { step: event.name, sentence: plainText(event.sentence), changed: event.changed };
     case "step.failed":
       return { step: event.name, sentence: event.failure.message, code: event.failure.code };
     case "approval.requested": {

@@ -1,5 +1,6 @@
 import type { RunEvent } from "#core/run/run-events.ts";
 import type { Store } from "#store/sql/store.ts";
+import { compose } from "#core/util/text.ts";
 
 /** Runs that are summarized in one transaction, so that nobody waits long. */
 const batchSize = 50;
@@ -33,7 +34,7 @@ export async function summarizeOldChecks(store: Store, before: string): Promise<
 /** What is left of the end of a run. */
 function summarize({ result, ...end }: End): End {
   const note = "Its details were deleted after 90 days; the audit log has who started it and how it ended.";
-  return { ...end, result: result && { ok: result.ok, verdict: `${result.verdict} ${note}` } };
+  return { ...end, result: result && { ok: result.ok, verdict: compose`${result.verdict} ${note}` } };
 }
 
 /** The end of a run whose details were deleted; otherwise nothing. */

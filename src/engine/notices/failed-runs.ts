@@ -1,7 +1,9 @@
 import { commandLineOf } from "#core/cards/run-queue-position.ts";
-import { formatUtcTime } from "#core/util/format.ts";
 import { dayMs } from "#core/util/time-units.ts";
+import { compose, type Text } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import type { Row, Sql } from "#store/sql/store.ts";
+import { toTextColumns } from "#store/sql/text-columns.ts";
 import { readView } from "../journal/events.ts";
 import { sendAgain } from "../outbox/card-renewal.ts";
 import { followsStanding } from "../outbox/writes.ts";
@@ -45,14 +47,15 @@ export async function refreshFailedRuns(sql: Sql, cluster: string, at: number): 
 /** Replaces the buttons on the cards of these runs by a sentence. @param runs an SQL list or query */
 const closeCards = (
   sql: Sql,
-  allClear: string,
+  allClear: Text,
   at: number,
   runs: string,
   values: readonly Row[string][],
 ): Promise<void> =>
   sql.run(
-    `update outbox set text = ?, tone = null, ${sendAgain} where tone = ? and failed is null and run_id in (${runs})`,
-    [allClear, at, followsStanding, ...values],
+    `update outbox set text = ?, rich_text = ?, tone = null, ${sendAgain}
+     where tone = ? and failed is null and run_id in (${runs})`,
+    [...toTextColumns(allClear), at, followsStanding, ...values],
   );
 
 /** Takes the buttons from earlier attempts at a command that has now succeeded. */
@@ -64,7 +67,7 @@ export function closeEarlierAttempts(
   const attempts =
     "select id from runs where cluster = ? and outcome is not null and created_at >= ? and playbook = ? and input = ?";
   const values = [cluster, new Date(at - dayMs).toISOString(), playbook, input];
-  return closeCards(sql, `This is over: the same command succeeded at ${formatUtcTime(at)}.`, at, attempts, values);
+  return closeCards(sql, compose`This is over: the same command succeeded at ${asTime(at)}.`, at, attempts, values);
 }
 
 /** Takes the buttons from failed runs that a healthy cluster has made pointless, and resolves their notices. */
@@ -75,7 +78,7 @@ export async function closeFailedRuns(sql: Sql, cluster: string, recoveredAt: nu
     // With that code, all steps were completed, and only the last look at the sites has failed.
     const isFinished = view.risk === "read" || view.failure?.code === "visitors_fail";
     if (!isFinished && !healingCommands.test(commandLineOf(view))) continue;
-    await closeCards(sql, `This is over: at ${formatUtcTime(at)}, all roles of ${cluster} worked again.`, at, "?", [
+    await closeCards(sql, compose`This is over: at ${asTime(at)}, all roles of ${cluster} worked again.`, at, "?", [
       id,
     ]);
     for (const { key } of await listFailedNotices(sql, id)) await resolveNotice(sql, key, at);

@@ -2,6 +2,7 @@ import type { CardAction } from "#core/command/action.ts";
 import { severities, topics, type Notice } from "#core/monitoring/notice.ts";
 import type { Table } from "#core/cards/table.ts";
 import { textOrNull, type Row, type Sql } from "#store/sql/store.ts";
+import { readTextColumns } from "#store/sql/text-columns.ts";
 
 export function noticeFromRow(row: Row): Notice {
   const numberOrNull = (name: string) => (row[name] == null ? null : Number(row[name]));
@@ -12,7 +13,7 @@ export function noticeFromRow(row: Row): Notice {
     severity: severities.find((severity) => severity === row["severity"]) ?? "info",
     cluster: textOrNull(row["cluster"]),
     title: String(row["title"]),
-    text: String(row["text"]),
+    text: readTextColumns(row) ?? "",
     facts: JSON.parse(String(row["facts"])) as Notice["facts"],
     actions: JSON.parse(String(row["actions"])) as readonly CardAction[],
     next: JSON.parse(String(row["offers"])) as Notice["next"],

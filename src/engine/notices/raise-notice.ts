@@ -14,6 +14,7 @@ import {
 } from "./notice-cards.ts";
 import { noticeFromRow } from "./notice-row.ts";
 import type { Row, Sql } from "#store/sql/store.ts";
+import { toTextColumns } from "#store/sql/text-columns.ts";
 
 /** Milliseconds for which repetitions count on one card; later ones get a new card, because the old one is out of sight. */
 const groupingMs = { info: 60 * minuteMs, others: 24 * 60 * minuteMs };
@@ -83,13 +84,13 @@ async function storeNotice(sql: Sql, notice: NoticeInput, at: number): Promise<R
   const { topic, key, severity, cluster, title, text, facts = [], actions = [], next = [] } = notice;
   const { actor = null, runId = null } = notice;
   const row = await sql.get(
-    `insert into notices (id, key, topic, severity, cluster, title, text, facts, actions, offers, actor, run_id, first_at,
-       last_at, said_at) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+    `insert into notices (id, key, topic, severity, cluster, title, text, rich_text, facts, actions, offers, actor, run_id,
+       first_at, last_at, said_at) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
      on conflict (key) where open = 1 do update set count = notices.count + 1, seq = notices.seq + 1,
        severity = case when 'critical' in (notices.severity, excluded.severity) then 'critical'
          when 'warning' in (notices.severity, excluded.severity) then 'warning' else 'info' end,
-       title = excluded.title, text = excluded.text, facts = excluded.facts, actions = excluded.actions, offers = excluded.offers,
-       actor = excluded.actor, run_id = excluded.run_id, last_at = excluded.last_at
+       title = excluded.title, text = excluded.text, rich_text = excluded.rich_text, facts = excluded.facts,
+       actions = excluded.actions, offers = excluded.offers, actor = excluded.actor, run_id = excluded.run_id, last_at = excluded.last_at
      returning *`,
     [
       randomUUID(),
@@ -98,7 +99,7 @@ async function storeNotice(sql: Sql, notice: NoticeInput, at: number): Promise<R
       severity,
       cluster,
       title,
-      text,
+      ...toTextColumns(text),
       JSON.stringify(facts),
       JSON.stringify(actions),
       JSON.stringify(next),
@@ -151,8 +152,8 @@ export async function resolveNotice(
     await dropUnseenCards(sql, notice.id);
     const final = summary ?? notice;
     const allFacts = JSON.stringify(summary === undefined ? [...notice.facts, ...facts] : facts);
-    const values = [final.key, final.title, final.text, allFacts, notice.id];
-    await sql.run("update notices set key = ?, title = ?, text = ?, facts = ? where id = ?", values);
+    const values = [final.key, final.title, ...toTextColumns(final.text), allFacts, notice.id];
+    await sql.run("update notices set key = ?, title = ?, text = ?, rich_text = ?, facts = ? where id = ?", values);
     await updateCards(sql, notice, at, true);
     await storeTimeline(sql, notice, timeline, at);
     if (line === null) continue;

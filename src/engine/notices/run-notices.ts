@@ -2,7 +2,7 @@ import { chooseTitle, fitsPhone } from "#core/cards/title-width.ts";
 import { writeCardParts } from "#core/monitoring/card-parts.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { describeAlone } from "#core/run/approval.ts";
-import { summarizeFailure } from "#core/util/errors.ts";
+import { composeFailureSummary } from "#core/util/errors.ts";
 import type { RunEventBody } from "#core/run/run-events.ts";
 import { commandLineOf } from "#core/cards/run-queue-position.ts";
 import { shortId } from "#core/cards/run-summary.ts";
@@ -92,7 +92,7 @@ function finishedNotice(entry: JournalEntry, event: FinishedEvent, wasRefused: b
     runId: entry.runId,
     actor: starter,
     title,
-    text: event.failure === null ? describeOutcome(event) : summarizeFailure(event.failure),
+    text: event.failure === null ? describeOutcome(event) : composeFailureSummary(event.failure),
     facts: [
       ["run", shortId(entry.runId)],
       ...(event.failure?.state === undefined ? [] : [["state", event.failure.state] as const]),

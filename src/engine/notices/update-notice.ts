@@ -1,5 +1,6 @@
 import type { NoticeUpdate } from "#core/monitoring/notice.ts";
 import type { Sql } from "#store/sql/store.ts";
+import { toTextColumns } from "#store/sql/text-columns.ts";
 import { dropCalls, dropLaterCalls, storeCalls } from "./calls.ts";
 import { dropUnseenCards, isUnresolved, storeTimeline, updateCards } from "./notice-cards.ts";
 import { noticeFromRow } from "./notice-row.ts";
@@ -19,10 +20,10 @@ export async function updateNotice(
   const { title, text, severity, facts = [], next = [], timeline } = input;
   if (escalates) await supersede(sql, key, at, isNews ? "all" : "acknowledged");
   const rows = await sql.all(
-    `update notices set key = ?, title = ?, text = ?, facts = ?, offers = ?, seq = seq + 1, last_at = ?,
+    `update notices set key = ?, title = ?, text = ?, rich_text = ?, facts = ?, offers = ?, seq = seq + 1, last_at = ?,
        severity = case when severity = 'critical' then severity else ? end
      where key = ? and ${isUnresolved} returning *`,
-    [input.key, title, text, JSON.stringify(facts), JSON.stringify(next), at, severity, key],
+    [input.key, title, ...toTextColumns(text), JSON.stringify(facts), JSON.stringify(next), at, severity, key],
   );
   if (escalates && rows.length === 0) await raiseNotice(sql, input, context);
   for (const notice of rows.map(noticeFromRow)) {

@@ -3,6 +3,7 @@ import { splitSentence } from "#core/cards/run-question.ts";
 import { commandLineOf } from "#core/cards/run-queue-position.ts";
 import { formatDuration, formatUtcTime } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { plainText } from "#core/util/text.ts";
 import { textOrNull, type Row, type Store } from "#store/sql/store.ts";
 import { describeRequester } from "#core/run/run-events.ts";
 
@@ -19,7 +20,7 @@ export function describeRequest(
   const command = commandLineOf({ playbook: String(run["playbook"]), cluster: textOrNull(run["cluster"]), ...input });
   const agent = textOrNull(run["agent"]);
   const approval = need.people === 1 ? "approval" : `approval by ${need.people} people`;
-  const effect = question?.question ?? splitSentence(plan?.summary ?? "")[0];
+  const effect = question?.question ?? plainText(splitSentence(plan?.summary ?? "")[0]);
   const minutes = Math.ceil((Date.parse(expiresAt) - now) / minuteMs);
   const limit = `Expires in ${formatDuration(minutes * minuteMs)}, at ${formatUtcTime(Date.parse(expiresAt))}.`;
   return [

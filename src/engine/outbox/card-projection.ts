@@ -5,11 +5,14 @@ import { leadOut } from "#core/cards/lead-out.ts";
 import { listDetailsAction } from "#core/cards/run-actions.ts";
 import { noticeCard } from "#core/cards/notice-card.ts";
 import { runCard, timelineOf } from "#core/cards/run-card.ts";
-import { formatUtcTime, pluralize } from "#core/util/format.ts";
+import { pluralize } from "#core/util/format.ts";
+import { compose, type Text } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import { readEvents, readView } from "../journal/events.ts";
 import { findNotice } from "../notices/notice-row.ts";
 import { readStanding } from "./standing.ts";
 import { type Row, type Sql, textOrNull } from "#store/sql/store.ts";
+import { readTextColumns } from "#store/sql/text-columns.ts";
 import { hidePrivateLinks, toChannelCard } from "#core/cards/channel-card.ts";
 
 /** Milliseconds without delivery that a card mentions. */
@@ -42,7 +45,7 @@ export async function addTimeline(sql: Sql, row: Row, message: TextMessage): Pro
 
 /** That of a finished run is worded by the state of its cluster. */
 async function createRunCard(sql: Sql, row: Row, view: RunView): Promise<Card> {
-  const allClear = textOrNull(row["text"]);
+  const allClear = readTextColumns(row);
   if (allClear !== null) return { ...runCard(view), nextStep: allClear, actions: listDetailsAction(view) };
   const standing = view.finishedAt === null ? null : await readStanding(sql, row);
   return leadOut(runCard(view, standing?.text), view, standing);
@@ -63,10 +66,7 @@ async function cardOfRun(sql: Sql, row: Row, seq: number, now: number): Promise<
   return now - since < minOutageMs ? card : { ...card, facts: [...card.facts, outageFact(missed, since, now)] };
 }
 
-function outageFact(missed: readonly RunEvent[], since: number, now: number): readonly [string, string] {
+function outageFact(missed: readonly RunEvent[], since: number, now: number): readonly [string, Text] {
   const finished = missed.filter(({ kind }) => kind === "step.finished" || kind === "step.failed").length;
-  return [
-    "no updates",
-    `${formatUtcTime(since)} to ${formatUtcTime(now)}; ${pluralize(finished, "step")} finished meanwhile`,
-  ];
+  return ["no updates", compose`${asTime(since)} to ${asTime(now)}; ${pluralize(finished, "step")} finished meanwhile`];
 }

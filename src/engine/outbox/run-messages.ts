@@ -2,6 +2,7 @@ import { describeAlone } from "#core/run/approval.ts";
 import { formatPlan } from "#core/cards/plan-lines.ts";
 import { visibleDiff } from "#core/cards/run-actions.ts";
 import { describeFailure } from "#core/util/errors.ts";
+import { plainText } from "#core/util/text.ts";
 import type { RunEventBody } from "#core/run/run-events.ts";
 import type { TextMessage } from "#core/run/notifier.ts";
 import { describeRequest } from "./approval-calls.ts";
@@ -26,7 +27,8 @@ const outcomes = {
 };
 
 export function describeOutcome({ failure, result, outcome }: FinishedEvent): string {
-  return failure === null ? (result?.brief ?? result)?.verdict || outcomes[outcome] : describeFailure(failure);
+  if (failure !== null) return describeFailure(failure);
+  return plainText((result?.brief ?? result)?.verdict || outcomes[outcome]);
 }
 
 /**
@@ -77,7 +79,9 @@ function messageFor(event: RunEventBody, run: Row, at: number): TextMessage | un
   const log = (text: string): TextMessage => ({ text, tone: "log", mentions: [] });
   switch (event.kind) {
     case "step.finished":
-      return log(`${event.name}: ${event.sentence}${event.changed === 0 ? "" : ` (changed: ${event.changed})`}`);
+      return log(
+        `${event.name}: ${plainText(event.sentence)}${event.changed === 0 ? "" : ` (changed: ${event.changed})`}`,
+      );
     case "step.failed":
       return news(`${event.name} failed: ${describeFailure(event.failure)}`);
     case "run.started":

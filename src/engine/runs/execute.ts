@@ -7,6 +7,7 @@ import { describeInterruption, hasBegun } from "#core/cards/run-summary.ts";
 import { planDiff, planDiffLines } from "#core/cards/plan-diff.ts";
 import { sha256 } from "#core/util/hash.ts";
 import type { Json } from "#core/util/json.ts";
+import { compose } from "#core/util/text.ts";
 import { isEmptyPlan, planHash, Plan } from "#core/run/plan.ts";
 import { coversLosses } from "#core/run/loss.ts";
 import { hasMask } from "#core/run/masking.ts";
@@ -157,7 +158,7 @@ async function approvePlan(
   const input = settleInput(playbook, given, plan);
   const { startTime } = record;
   if (startTime !== undefined && (plan.risk === "read" || isEmptyPlan(plan))) {
-    const message = `There is nothing to approve for later. ${plan.summary}`;
+    const message = compose`There is nothing to approve for later. ${plan.summary}`;
     throw new OpsError({
       code: "nothing_to_schedule",
       message,

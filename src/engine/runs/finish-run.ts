@@ -1,4 +1,5 @@
 import type { Failure } from "#core/util/errors.ts";
+import { plainText } from "#core/util/text.ts";
 import { applyRunEvent, type Outcome, type RunEvent, type RunView } from "#core/run/run-events.ts";
 import { describeCompletedChanges, describeNextSteps } from "#core/cards/run-summary.ts";
 import type { Result } from "#core/run/playbook.ts";
@@ -38,7 +39,7 @@ function describeCancellation(failure: Failure | null, view: RunView): Failure {
   // The playbook knows more than that no step with changes has ended.
   const isKnown = known.state !== undefined && view.changed === 0;
   const state = [known.state, isKnown ? undefined : describeCompletedChanges(view)].filter(Boolean).join(" ");
-  return { ...known, state, hint: describeNextSteps(view) };
+  return { ...known, state, hint: plainText(describeNextSteps(view)) };
 }
 
 /** From the first start until `now`, without the time spent waiting for approvals, or for the time that it was approved for. */

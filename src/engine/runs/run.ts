@@ -1,4 +1,5 @@
 import { OpsError, toFailure, type Failure } from "#core/util/errors.ts";
+import type { Text } from "#core/util/text.ts";
 import type { ApprovalQuestion, ApprovalOutcome } from "#core/run/approval.ts";
 import { runInParallel, type Run, type PlanContext, type StepName, type StepOutcome } from "#core/run/playbook.ts";
 import type { z } from "zod";
@@ -22,7 +23,7 @@ type StepRecord =
   | {
       readonly ok: true;
       readonly value?: unknown;
-      readonly sentence: string;
+      readonly sentence: Text;
       readonly changed: number;
       readonly seconds: number;
     }

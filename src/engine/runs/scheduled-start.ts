@@ -1,6 +1,6 @@
 import { type StartTime } from "#core/run/run-events.ts";
 import { describeLock } from "#core/cards/run-queue-position.ts";
-import { formatStartTime } from "#core/command/start-time.ts";
+import { asStartTime } from "#core/command/start-time.ts";
 import { hasTrait, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
 import { listOpenProblems, type ActiveAlert } from "#core/monitoring/monitoring.ts";
 import type { Plan } from "#core/run/plan.ts";
@@ -8,6 +8,7 @@ import type { PlanContext, Run } from "#core/run/playbook.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { endSentence, formatDuration } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose, type Text } from "#core/util/text.ts";
 import type { Runs } from "./runs.ts";
 
 /** After this, people no longer expect the run, and visitors may be awake. */
@@ -16,10 +17,10 @@ const latestMs = 15 * minuteMs;
 const freshMs = 2 * minuteMs;
 
 /** Says why a run that was approved for later does not start. */
-export const notStartedError = (startTime: StartTime, why: string, output?: string): OpsError =>
+export const notStartedError = (startTime: StartTime, why: Text, output?: string): OpsError =>
   new OpsError({
     code: "not_started",
-    message: endSentence(`It was approved for ${formatStartTime(startTime)}, and did not run: ${why}`),
+    message: endSentence(compose`It was approved for ${asStartTime(startTime)}, and did not run: ${why}`),
     state: "Nothing was changed.",
     hint: "Run the command again if it is still needed.",
     ...(output && { output }),

@@ -1,5 +1,6 @@
 import type { Result } from "#core/run/playbook.ts";
 import { describeFailure, toFailure } from "#core/util/errors.ts";
+import { toPlain } from "#core/util/text.ts";
 import { readStoredFindings } from "./stored-findings.ts";
 import { toJsonTable } from "./table.ts";
 
@@ -12,13 +13,13 @@ export const toJsonText = (value: unknown): string =>
 
 /** One line of JSON for a command that was refused, or got no answer. */
 export function toErrorJson(error: unknown): string {
-  const failure = toFailure(error);
+  const { richMessage: _forCards, ...failure } = toFailure(error);
   return toJsonText({ ok: false, verdict: describeFailure(failure), failure });
 }
 
 /** One line of JSON: all that the command answered, and its data by their own keys. */
 export function toJson({ result }: { readonly result: Result }): string {
-  const { ok, verdict, text, diff } = result;
+  const { ok, verdict, text, diff } = toPlain(result);
   const table = result.table && toJsonTable(result.table);
   const data = readStoredFindings(result.data ?? null);
   return toJsonText({ ok, verdict, table, text, diff, ...(typeof data === "object" ? data : {}) });

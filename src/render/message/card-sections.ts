@@ -5,6 +5,7 @@ import { isHeading } from "#core/cards/diff-hunks.ts";
 import { shortId } from "#core/cards/run-summary.ts";
 import type { Table } from "#core/cards/table.ts";
 import { pluralize } from "#core/util/format.ts";
+import { compose, plainText, type Text } from "#core/util/text.ts";
 import { layoutTable, type ListedRow } from "../table-layout.ts";
 import { fitLinesWithOverflow, type OverflowText } from "./fit-lines.ts";
 import type { MessageLimits } from "./message-limits.ts";
@@ -34,7 +35,7 @@ const longestRow = 50;
 /** The sections of a card. */
 export function cardSections(card: Card, limits: MessageLimits): Readonly<Record<Name, Section>> {
   const prose = ({ strong, plain }: TextLine) => limits.prose(strong) + limits.prose(plain) + limits.markup;
-  const code = ({ plain }: TextLine) => limits.code(plain) + 1;
+  const code = ({ plain }: TextLine) => limits.code(plainText(plain)) + 1;
   const listed = (line: TextLine) => (line.strong === "" ? limits.prose(line.plain) + 1 : prose(line));
   const table = card.table === null ? null : limitTable(card.table, limits);
   return {
@@ -56,7 +57,7 @@ export function cardSections(card: Card, limits: MessageLimits): Readonly<Record
 export function truncationHint({ actions, facts }: Card): string {
   const whole = actions.find(({ id }) => ["plan", "details"].includes(parseActionId(id)?.action ?? ""));
   if (whole !== undefined) return `✂ Truncated. “${sanitizeLine(whole.label, 40)}” opens all of it.`;
-  const id = /^[0-9a-f-]{8,36}/.exec(facts.find(([name]) => name === "run")?.[1] ?? "")?.[0];
+  const id = /^[0-9a-f-]{8,36}/.exec(plainText(facts.find(([name]) => name === "run")?.[1] ?? ""))?.[0];
   const command = id === undefined ? "run the command there" : formatCommandLine("run", `'/runs show ${shortId(id)}'`);
   return `✂ Truncated. The console shows all of it: ${command}`;
 }
@@ -94,14 +95,14 @@ function fitChanges({ question }: Card, limits: MessageLimits, size: Sized): Fit
 
 const toLabelledLine =
   (room: number, limits: MessageLimits) =>
-  ([label, value]: readonly [string, string]): TextLine => {
+  ([label, value]: readonly [string, Text]): TextLine => {
     const { line, isCut } = truncateLine(value, longestLine(room), limits.prose);
-    return { strong: `${sanitizeLine(label, 40)}:`, plain: ` ${line}`, isCut };
+    return { strong: `${sanitizeLine(label, 40)}:`, plain: compose` ${line}`, isCut };
   };
 
 /** The impact, the result and the next step. The result gets what the others leave, at least half. */
 function fitVerdict({ impact = "", verdict, nextStep }: Card, limits: MessageLimits, size: Sized): Fit {
-  const fit = (text: string, room: number, style: "strong" | "plain"): TextLine[] => {
+  const fit = (text: Text, room: number, style: "strong" | "plain"): TextLine[] => {
     const { line, isCut } = truncateLine(text, Math.floor(room) - limits.markup, limits.prose);
     return text === "" || line === "" ? [] : [{ strong: "", plain: "", [style]: line, isCut }];
   };

@@ -3,6 +3,7 @@ import { truncationHint, cardSections, type Section } from "./card-sections.ts";
 import { cardHeadline, formatStepTime, type TextLine } from "./checklist.ts";
 import type { MessageLimits } from "./message-limits.ts";
 import { truncate, sanitizeLine } from "./text.ts";
+import { plainText } from "#core/util/text.ts";
 
 /** The sanitized texts of a card, which fit the platform's limit. The adapter adds markup. */
 export interface CardText {
@@ -36,7 +37,7 @@ export function cardText(card: Card, limits: MessageLimits): CardText {
   const byRank = [question, changes, notes, verdict, steps, facts, table, rows, diff, text];
   const shown = fitAll(byRank, limits.room - fixed);
   const lines = (section: Section) => shown.get(section) ?? [];
-  const code = (section: Section) => lines(section).map(({ plain }) => plain);
+  const code = (section: Section) => lines(section).map(({ plain }) => plainText(plain));
   return {
     title,
     verdict: lines(verdict),
@@ -75,7 +76,7 @@ const takes = (section: Section, lines: readonly TextLine[]): number =>
 function footerOf({ facts, startedAt, endedAt }: Card, now: number): string {
   const values = ["run", "audit"].flatMap((wanted) => {
     const value = facts.find(([name]) => name === wanted)?.[1];
-    return value === undefined ? [] : [`${wanted} ${sanitizeLine(value.replace(restOfId, ""), 200)}`];
+    return value === undefined ? [] : [`${wanted} ${sanitizeLine(plainText(value).replace(restOfId, ""), 200)}`];
   });
   const time = startedAt === null ? "" : formatStepTime((endedAt ?? now) - startedAt);
   return [...values, time].filter((part) => part !== "").join(" · ");

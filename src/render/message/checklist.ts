@@ -1,13 +1,14 @@
 import type { Card, CardStep } from "#core/cards/card.ts";
 import { pluralize, formatElapsed } from "#core/util/format.ts";
+import { compose, joinText, plainText, type Text } from "#core/util/text.ts";
 import { stateSymbols } from "../terminal.ts";
 import { countSteps, describeTimeLeft, groupStages, type Stage } from "./stages.ts";
-import { sanitizeLine } from "./text.ts";
+import { sanitizeLine, truncateLine } from "./text.ts";
 
 /** A line of text; its `strong` beginning is emphasized. */
 export interface TextLine {
-  readonly strong: string;
-  readonly plain: string;
+  readonly strong: Text;
+  readonly plain: Text;
   /** Address that `strong` links to, in chats that show links. */
   readonly url?: string;
   /** Whether it is truncated. */
@@ -73,9 +74,9 @@ function toStageItem(stage: Stage): StepItem {
   const { title, state, steps } = stage;
   const oldest = steps.find((step) => step.state === state && state !== "done");
   const isNamed = oldest?.node !== undefined && steps.length > 1 && oldest.sentence !== "";
-  const sentence = [countSteps(stage), isNamed ? `${oldest.node}: ${oldest.sentence}` : oldest?.sentence];
+  const sentence = [countSteps(stage), isNamed ? compose`${oldest.node}: ${oldest.sentence}` : oldest?.sentence];
   const times = oldest ?? { startedAt: null, endedAt: null, usualMs: null };
-  return itemOf({ ...times, title, state, sentence: sentence.filter(Boolean).join(" · ") }, "");
+  return itemOf({ ...times, title, state, sentence: joinText(sentence, " · ") }, "");
 }
 
 function listSteps({ checklist, state: cardState, question }: Card): readonly StepItem[] {
@@ -105,7 +106,7 @@ export function progressLine({ checklist }: Card, now: number): string {
   const step = checklist[index];
   if (step === undefined) return "";
   const { strong, plain } = itemOf(step, numbered(checklist, index))(now);
-  return strong.slice(2) + plain;
+  return plainText(compose`${strong}${plain}`).slice(2);
 }
 
 /** `1.4 s`, `43 s`, `3:07`. */
@@ -125,12 +126,9 @@ const itemOf =
     const time = startedAt === null ? "" : formatStepTime((endedAt ?? now) - startedAt);
     const usual = state === "running" && usualMs !== null ? `, usually ${formatStepTime(usualMs)}` : "";
     const strong = [state === "running" ? number : "", sanitizeLine(step.title, 80)];
-    const plain = [sanitizeLine(step.sentence, state === "failed" ? 400 : 200), time + usual];
-    const joined = (parts: readonly string[]) => parts.filter((part) => part !== "");
+    const plain = joinText([truncateLine(step.sentence, state === "failed" ? 400 : 200).line, time + usual], " · ");
     return {
-      strong: `${stateSymbols[state][0]} ${joined(strong).join(" · ")}`.trimEnd(),
-      plain: joined(plain)
-        .map((part) => ` · ${part}`)
-        .join(""),
+      strong: `${stateSymbols[state][0]} ${joinText(strong, " · ")}`.trimEnd(),
+      plain: plain && compose` · ${plain}`,
     };
   };

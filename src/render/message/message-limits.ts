@@ -1,11 +1,11 @@
-import type { MeasureText } from "./text.ts";
+import type { MeasureProse, MeasureText } from "./text.ts";
 
 /** The length limit of a chat message, and how the platform measures text. */
 export interface MessageLimits {
   /** Length of all texts of a card together. */
   readonly room: number;
   /** Measures normal text, with its markup escaped. */
-  readonly prose: MeasureText;
+  readonly prose: MeasureProse;
   /** Measures text in code blocks. */
   readonly code: MeasureText;
   /** Length of the markup around a line or block. */

@@ -1,4 +1,5 @@
 import { pluralize } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import type { TextMessage } from "#core/run/notifier.ts";
 import { textFile, type ChatFile } from "./files.ts";
 import { fitLinesWithOverflow } from "./fit-lines.ts";
@@ -19,9 +20,9 @@ export function formatText({ text, tone }: TextMessage, most: number, size: Meas
   const shown = fitLinesWithOverflow(
     isFile ? lines.toReversed() : lines,
     (line) => ({ strong: "", plain: sanitizeLine(line, Math.floor(most / 3)) }),
-    { most: isFile ? most / 3 : most, size: ({ plain }) => size(plain) + 1 },
+    { most: isFile ? most / 3 : most, size: ({ plain }) => size(plainText(plain)) + 1 },
     (left) => `… ${pluralize(left, "line")} more ${isFile ? "above" : "below"}`,
-  ).map(({ plain }) => plain);
+  ).map(({ plain }) => plainText(plain));
   return { lines: isFile ? shown.toReversed() : shown, file: isFile ? textFile(sanitizeText(text)) : null };
 }
 

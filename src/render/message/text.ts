@@ -1,3 +1,15 @@
+import {
+  compose,
+  plainText,
+  sliceText,
+  mapText,
+  listParts,
+  fromParts,
+  type Text,
+  type TextLike,
+  type Span,
+} from "#core/util/text.ts";
+
 const segmenter = new Intl.Segmenter("en", { granularity: "grapheme" });
 
 /**
@@ -41,6 +53,18 @@ function escapeCharacter(character: string): string {
 /** Measures text as a platform counts it; never less than its UTF-16 units. */
 export type MeasureText = (text: string) => number;
 
+/** Measures a text that may have spans, each of which a chat wraps in markup. */
+export type MeasureProse = (text: Text) => number;
+
+/** `size` for texts with spans. `spanMarkup` is the most that a chat adds to the plain text of one span. */
+export const measureProse =
+  (size: MeasureText, spanMarkup: number): MeasureProse =>
+  (text) =>
+    listParts(text).reduce(
+      (sum, part) => sum + (typeof part === "string" ? size(part) : size(part.text) + spanMarkup),
+      0,
+    );
+
 /** Counts UTF-16 units. */
 export const utf16Length: MeasureText = (text) => text.length;
 
@@ -58,18 +82,38 @@ export function truncate(text: string, most: number, size: MeasureText = utf16Le
   return `${kept}…`;
 }
 
-/** Sanitizes text into one truncated line. */
-export const sanitizeLine = (text: string, most: number): string => truncateLine(text, most).line;
+/** `truncate` for a text with spans. A span that does not fit whole is left out: half a time or command would mislead. */
+function truncateProse(text: Text, most: number, size: MeasureProse): Text {
+  if (typeof text === "string") return truncate(text, most, size);
+  if (size(text) <= most) return text;
+  const kept: (string | Span)[] = [];
+  let left = most;
+  for (const part of text.richText) {
+    const needed = size(fromParts([part]));
+    if (needed + size("…") > left)
+      return fromParts([...kept, typeof part === "string" ? truncate(`${part}…`, left, size) : "…"]);
+    kept.push(part);
+    left -= needed;
+  }
+  return fromParts(kept);
+}
 
-/** Like `sanitizeLine`, and reports whether text was truncated. Reads only the beginning of very long texts. */
-export function truncateLine(
-  text: string,
+const plainLength: MeasureProse = (text) => plainText(text).length;
+
+/** Sanitizes text into one truncated line of plain text. */
+export const sanitizeLine = (text: Text, most: number): string => truncateLine(plainText(text), most).line;
+
+/** Like `sanitizeLine`, but keeps spans, and reports whether text was truncated. Reads only the beginning of very long texts. */
+export function truncateLine<T extends Text>(
+  text: T,
   most: number,
-  size: MeasureText = utf16Length,
-): { readonly line: string; readonly isCut: boolean } {
+  size: (text: TextLike<T>) => number = plainLength,
+): { readonly line: TextLike<T>; readonly isCut: boolean } {
   // Sanitizing removes control sequences, so text with many colours needs more input than it has output.
   const inputLength = 4 * most + 200;
-  const clean = sanitizeText(text.slice(0, inputLength)).replaceAll("\n", " ").trimEnd();
-  const line = truncate(text.length > inputLength ? `${clean}…` : clean, most, size);
-  return { line, isCut: text.length > inputLength || line !== clean };
+  const isLong = plainLength(text) > inputLength;
+  const sanitized = mapText<Text>(sliceText(text, 0, inputLength), (part) => sanitizeText(part).replaceAll("\n", " "));
+  const clean = sliceText(sanitized, 0, plainText(sanitized).trimEnd().length);
+  const line = truncateProse(isLong ? compose`${clean}…` : clean, most, size as MeasureProse);
+  return { line: line as TextLike<T>, isCut: isLong || line !== clean };
 }

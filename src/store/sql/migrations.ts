@@ -161,9 +161,12 @@ const migrations: readonly string[] = [
   // Runs for different sites overlap; one without a scope has its whole cluster. Release 0.4.0 cannot read today's blueprints either.
   // “plans” has the changes of plans, which steps and events name by their digest. One with a “last_reader” expires with that run.
   // The tables “usage_…” have the requests, bytes and storage of each site. The web console filters the audit log by its indexes.
+  // “rich_text” has the JSON of “text” where that has typed times, commands or names.
   `alter table runs add column scope text;
    alter table runs add column holds_configuration integer not null default 0;
    alter table runs add column room text;
+   alter table notices add column rich_text text;
+   alter table outbox add column rich_text text;
    drop index runs_changing;
    create unique index runs_changing on runs (line, coalesce(scope, '')) where outcome is null and begun_at is not null;
    create unique index runs_configuring on runs (line) where outcome is null and holds_configuration = 1;

@@ -6,6 +6,7 @@ import { linodeCloud } from "#cloud/linode.ts";
 import type { Cloud } from "#core/cluster/cloud.ts";
 import type { Inventory } from "#core/cluster/cluster.ts";
 import { withTimeout } from "#core/util/with-timeout.ts";
+import { toPlain } from "#core/util/text.ts";
 import type { NodeAccess } from "#bot/bot.ts";
 import type { State } from "#store/state.ts";
 import { storeSnapshots } from "../backups/backed-up-cluster.ts";
@@ -171,7 +172,7 @@ async function runCommand(stage: AccountStage, command: string, region?: string)
   const { ok, verdict } = await withTimeout(commandMs, bot.type(text), toHangError);
   checkBorders({
     ...{ home, used: new Set(bot.usedRegions.slice(known)), isNamed: region !== undefined },
-    ...{ closed: account.closedRegions, warnings: (await bot.readLastPlan())?.warnings ?? [] },
+    ...{ closed: account.closedRegions, warnings: toPlain((await bot.readLastPlan())?.warnings ?? []) },
   });
   if (ok) return verdict;
   const lifted = account.answerTicket(verdict);

@@ -1,5 +1,6 @@
-import type { Card } from "#core/cards/card.ts";
+import type { Card, PlainCard } from "#core/cards/card.ts";
 import { UndeliverableError, type Delivery, type Notifier, type TextMessage } from "#core/run/notifier.ts";
+import { toPlain } from "#core/util/text.ts";
 
 /** A message in a fake chat. */
 export interface FakeMessage {
@@ -8,7 +9,8 @@ export interface FakeMessage {
   readonly place: string;
   readonly runId: string | null;
   /** Every state it has shown, oldest first. */
-  readonly cards: Card[];
+  /** As plain text; the tests of the chats cover spans. */
+  readonly cards: PlainCard[];
   /** Replies but for the log. */
   readonly lines: string[];
   /** Log lines. */
@@ -55,7 +57,7 @@ export class FakeNotifier implements Notifier {
       if (known !== undefined) return known.id;
       const { channelRef: place, runId } = delivery;
       const id = `m${this.messages.length + 1}`;
-      const message = { id, place, runId, cards: [card], lines: [], log: [], mentions: [] };
+      const message = { id, place, runId, cards: [toPlain(card)], lines: [], log: [], mentions: [] };
       this.messages.push(message);
       this.#byKey.set(delivery.key, message);
       return id;
@@ -67,7 +69,7 @@ export class FakeNotifier implements Notifier {
       const message = this.#find(messageId, delivery);
       const last = message.cards.at(-1);
       if (last !== undefined && progressOf(card) < progressOf(last)) this.problems.push(`${delivery.key} is older`);
-      message.cards.push(card);
+      message.cards.push(toPlain(card));
       return message.id;
     });
   }

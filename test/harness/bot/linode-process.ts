@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { submit } from "#chat/console/client.ts";
 import { readConfig, type Config } from "#config/config.ts";
 import { Blueprint } from "#core/cluster/cluster.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { Secret } from "#core/util/secret.ts";
 import { simulatedLimits } from "#packages/lab/src/api/limits.ts";
 import { startApi } from "#packages/lab/src/api/server.ts";
@@ -65,7 +65,7 @@ export async function benchConfig({ apiUrl, stateDir }: Pick<Bench, "apiUrl" | "
 }
 
 /** Types a command at the console of a bot and approves what it asks. */
-export async function type(stateDir: string, text: string): Promise<Result> {
+export async function type(stateDir: string, text: string): Promise<PlainResult> {
   const ask = (card: Parameters<Parameters<typeof submit>[3]["ask"]>[0]) =>
     Promise.resolve(card.question?.approveWith ?? null);
   const { result } = await submit(socketPath(stateDir), text, machineOwner, { card: () => undefined, ask });

@@ -1,7 +1,7 @@
 import { Blueprint } from "#core/cluster/cluster.ts";
 import { consoleCaller } from "#core/command/caller.ts";
 import type { Plan } from "#core/run/plan.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { openBot, type Bot } from "#bot/bot.ts";
 import { readConfig, type Config } from "#config/config.ts";
 import { demoConfigFor, type DemoEnvironment } from "#packages/demo/src/environment.ts";
@@ -13,7 +13,7 @@ import { machineOwner } from "#config/state-dir.ts";
 export interface SimulatedBot {
   readonly bot: Bot;
   /** Types a command at the console, approves what it asks, and returns its result. */
-  readonly type: (text: string) => Promise<Result>;
+  readonly type: (text: string) => Promise<PlainResult>;
   /** The approved plan of the last run that `type` has started. */
   readonly readLastPlan: () => Promise<Plan | null | undefined>;
   readonly close: () => Promise<void>;
@@ -57,7 +57,7 @@ export async function openBotIn(
       if (submitted.kind === "answer") return submitted.result;
       const { runId } = submitted;
       lastRun = runId;
-      const end = Promise.withResolvers<Result>();
+      const end = Promise.withResolvers<PlainResult>();
       const answered = new Set<string>();
       bot.api.follow(
         runId,

@@ -6,6 +6,7 @@ import { Blueprint } from "#core/cluster/cluster.ts";
 import { formatCommand } from "#core/command/options.ts";
 import type { Command } from "#core/command/command.ts";
 import { describeFailure, toFailure } from "#core/util/errors.ts";
+import { toPlain } from "#core/util/text.ts";
 import { commands as builtIn } from "#config/registry/registry.ts";
 
 /** What comes of a typed line. */
@@ -68,7 +69,7 @@ export async function typeLine(line: string, setting: Setting = {}): Promise<Typ
     const submitted = await submitText(context, line, request).catch((error: unknown) => answerMistake(error, caller));
     if (submitted.kind === "run" || submitted.shared) throw new TypeError("others see the answer");
     const buttons = submitted.card.actions.map(({ id }) => id.replace("command:", ""));
-    const { verdict, table } = submitted.card;
+    const { verdict, table } = toPlain(submitted.card);
     return { runs, answer: verdict, buttons, ...(table && { entries: table.rows }) };
   } catch (error) {
     const failure = toFailure(error);

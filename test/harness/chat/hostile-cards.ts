@@ -2,6 +2,7 @@ import * as fc from "fast-check";
 import { drawingWith } from "./hostile-text.ts";
 import type { Card, CardState, CardStep } from "#core/cards/card.ts";
 import { anyText } from "../fixtures/text.ts";
+import { toPlain } from "#core/util/text.ts";
 
 /** Text that could break messages: mentions, markup, control characters and unusual Unicode. */
 const hostileTexts = [
@@ -194,4 +195,4 @@ export const isTruncated = (shown: string): boolean => shown.includes("✂ Trunc
 export const listQuestionParts = ({ question }: Card): string[] =>
   question === null
     ? []
-    : [question.effect, question.notes, ...question.changes, ...question.fields.map(([, value]) => value)];
+    : toPlain([question.effect, question.notes, ...question.changes, ...question.fields.map(([, value]) => value)]);

@@ -12,7 +12,7 @@ import {
   type Node,
   type PairRole,
 } from "#core/cluster/cluster.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { readLab } from "#packages/lab/src/lab.ts";
 import { uplink } from "#packages/lab/src/network.ts";
 import { readSettings } from "#packages/lab/src/settings.ts";
@@ -68,7 +68,7 @@ export async function openHarness(demo: string, env = process.env) {
     if (holder === undefined || others.length > 0) throw new Error(`not exactly one node has the address of ${role}`);
     return holder;
   };
-  const answer = async (text: string, signal?: AbortSignal): Promise<Result> => {
+  const answer = async (text: string, signal?: AbortSignal): Promise<PlainResult> => {
     signal?.throwIfAborted();
     const approver: ProgressHandler = {
       card: () => undefined,
@@ -77,7 +77,7 @@ export async function openHarness(demo: string, env = process.env) {
     const { result } = await submit(socketPath(demo), text, machineOwner, approver, signal);
     return result;
   };
-  const type = async (text: string): Promise<Result> => {
+  const type = async (text: string): Promise<PlainResult> => {
     const result = await answer(text);
     if (!result.ok) throw new Error(`${text}: ${result.verdict}`);
     return result;
@@ -142,7 +142,7 @@ export async function openHarness(demo: string, env = process.env) {
     inject: async (text: string): Promise<Undo> =>
       injectFault({ stateDir, lab }, await resolveTarget(parseFault(text))),
     /** Waits for the alarm about a node, and gives the command of its button, as somebody who was woken by it. */
-    async followAlarm({ name }: Node): Promise<Result> {
+    async followAlarm({ name }: Node): Promise<PlainResult> {
       const until = performance.now() + timeoutMs;
       for (;;) {
         const { data } = await answer("/notices list demo");

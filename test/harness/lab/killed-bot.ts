@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 
 /** A bot on the store of the demo, to be killed. */
 export async function newBot(): Promise<ChildProcess> {
@@ -15,5 +15,5 @@ export async function newBot(): Promise<ChildProcess> {
 }
 
 /** The run that a card is of. */
-export const runOf = (facts: Card["facts"]): string | null =>
+export const runOf = (facts: PlainCard["facts"]): string | null =>
   /\S+(?=,)/.exec(facts.find(([name]) => name === "run")?.[1] ?? "")?.[0] ?? null;

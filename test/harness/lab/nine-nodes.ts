@@ -10,6 +10,7 @@ import { withFencingToken } from "#core/run/fencing-token.ts";
 import { runInParallel, type Run } from "#core/run/playbook.ts";
 import type { Services } from "#core/run/services.ts";
 import { Secret } from "#core/util/secret.ts";
+import { plainText } from "#core/util/text.ts";
 import type { ClusterSecrets } from "#core/cluster/secrets.ts";
 import { systemClock } from "#engine/clock.ts";
 import { systems } from "#cluster/machine/desired/debian.ts";
@@ -146,7 +147,7 @@ function runWith(services: Services): Pick<Way, "run" | "took"> {
         shutdownSignal: signal,
         report: () => undefined,
       });
-      took.push({ step: name, ms: performance.now() - started, sentence });
+      took.push({ step: name, ms: performance.now() - started, sentence: plainText(sentence) });
       return value as never;
     },
     ask: () => Promise.reject(new Error("a benchmark asks for no approval")),

@@ -22,7 +22,7 @@ const readButton = ({ custom_id: id, label, style }: Shape): Button => ({
 });
 
 const removeMarkup = (text: string): string =>
-  text.replaceAll(/^(?:##|-#|>) |\*\*|```\w*/gm, "").replaceAll(/\\(\W|_)/g, "$1");
+  text.replaceAll(/^(?:##|-#|>) |\*\*|```\w*|(?<!\\)`/gm, "").replaceAll(/\\(\W|_)/g, "$1");
 
 /** By the state of a message, which each edit replaces. */
 const known = new WeakMap<object, Message>();

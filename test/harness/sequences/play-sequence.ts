@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { z } from "zod";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { toFailure } from "#core/util/errors.ts";
 import { findViolations, isFailing, type Excuses, type Violation } from "./invariants.ts";
 import { edits, formatStep, type Interruption, type Step } from "./steps.ts";
@@ -15,7 +15,7 @@ const collisionCodes = ["superseded", "node_busy", "not_converged", "not_in_plan
 /** Eight steps can take eight nodes out, and a button may first lead to another one. */
 const maxPresses = 16;
 
-const listOffers = ({ next = [] }: Result): string[] => next.map(({ command }) => command);
+const listOffers = ({ next = [] }: PlainResult): string[] => next.map(({ command }) => command);
 
 /**
  * Plays steps until one of them violates an invariant. Then it presses the offered buttons, which must lead to a healthy cluster
@@ -33,7 +33,7 @@ export async function playSequence(
   /** The buttons under the last run, if it failed. */
   let followUps: string[] = [];
 
-  const ask = (text: string): Promise<Result> =>
+  const ask = (text: string): Promise<PlainResult> =>
     testbed.type(text).catch((error: unknown) => {
       const { code, message, next = [] } = toFailure(error);
       return { ok: false, verdict: message, next, data: { code } };
@@ -51,7 +51,7 @@ export async function playSequence(
   }
 
   /** Returns the code of the error, if there is one. */
-  function noteResult(text: string, result: Result): string | undefined {
+  function noteResult(text: string, result: PlainResult): string | undefined {
     const { code } = RunData.parse(result.data ?? {});
     log(`  ${result.ok ? "done" : (code ?? "failed")}: ${result.verdict} [${listOffers(result).join(", ")}]`);
     if (code === "internal") violations.push({ code: "crash", detail: `${text}: ${result.verdict}` });
@@ -108,7 +108,7 @@ export async function playSequence(
   }
 
   /** Returns the status, once the invariants hold and it is as awaited, or the time to settle is over. */
-  async function checkInvariants(isAwaited = (_status: Result) => true): Promise<Result> {
+  async function checkInvariants(isAwaited = (_status: PlainResult) => true): Promise<PlainResult> {
     const deadline = performance.now() + testbed.settleSeconds * 1000;
     for (;;) {
       const visit = await testbed.visit();
@@ -126,7 +126,7 @@ export async function playSequence(
   }
 
   /** The buttons that lead on from here; `null` when all is well. */
-  async function findButtons(status: Result): Promise<string[] | null> {
+  async function findButtons(status: PlainResult): Promise<string[] | null> {
     const isWhole = status.ok && (await faults.listNodes()).every(({ isOn, isInService }) => isOn && isInService);
     if (!isWhole) return [...followUps, ...listOffers(status)];
     const plan = await ask("/cluster plan demo");
@@ -135,7 +135,7 @@ export async function playSequence(
     return [...followUps, ...listOffers(plan)];
   }
 
-  let status: Result | undefined;
+  let status: PlainResult | undefined;
   for (const step of steps) {
     await takeStep(step);
     status = await checkInvariants();

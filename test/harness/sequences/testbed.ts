@@ -1,4 +1,4 @@
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { FaultInjector } from "./fault-injector.ts";
 
 /** What visitors get through the public address, found out without asking the bot. */
@@ -14,7 +14,7 @@ export interface Testbed {
   /** How long the cluster may need to settle after a step. */
   readonly settleSeconds: number;
   /** Gives a command, and approves what it asks. */
-  type(text: string): Promise<Result>;
+  type(text: string): Promise<PlainResult>;
   /** Ends the bot in the middle of whatever it does, and starts one with these further keys in nonet.yaml. */
   restart(keys: object): Promise<void>;
   visit(): Promise<VisitOutcome>;

@@ -6,7 +6,7 @@ import type { RunState, SubmitResult } from "#core/command/bot-api.ts";
 import { consoleCaller } from "#core/command/caller.ts";
 import { findCommand } from "#core/command/parser.ts";
 import { isEmptyPlan } from "#core/run/plan.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { Bot, NodeAccess } from "#bot/bot.ts";
 import { readConfig, type Config } from "#config/config.ts";
 import { commands } from "#config/registry/registry.ts";
@@ -27,9 +27,9 @@ export interface Session {
   readonly webCount: number;
   readonly clock: QuickClock;
   /** All answers so far, by the name of their command. */
-  readonly answers: ReadonlyMap<string, readonly Result[]>;
+  readonly answers: ReadonlyMap<string, readonly PlainResult[]>;
   /** Runs a command to its end, with all approvals. */
-  readonly type: (line: string, user?: string) => Promise<Result>;
+  readonly type: (line: string, user?: string) => Promise<PlainResult>;
   /** Starts a run of alice, and returns its id once it waits for an approval. */
   readonly request: (line: string) => Promise<string>;
   /** Stores backups, as simulated nodes do not. That takes a new bot. */
@@ -107,7 +107,7 @@ export async function openSession(options: SessionOptions = {}): Promise<Session
   const access = wrapAccess(faultyAccess(environment.access, faults));
   const open = () => openBotIn({ ...environment, access }, folder, describeCluster(webCount, moreSites), settings);
   let { bot } = await open();
-  const answers = new Map<string, readonly Result[]>();
+  const answers = new Map<string, readonly PlainResult[]>();
   return {
     getBot: () => bot,
     folder,
@@ -169,10 +169,10 @@ function waitForPeople({ api }: Bot, runId: string): Promise<RunState> {
 }
 
 /** Gives all approvals that a command needs, and returns its result. */
-export const finishCommand = async (bot: Bot, submitted: SubmitResult): Promise<Result> =>
+export const finishCommand = async (bot: Bot, submitted: SubmitResult): Promise<PlainResult> =>
   submitted.kind === "answer" ? submitted.result : finishRun(bot, submitted.runId);
 
-async function finishRun(bot: Bot, runId: string): Promise<Result> {
+async function finishRun(bot: Bot, runId: string): Promise<PlainResult> {
   const { card, result } = await waitForPeople(bot, runId);
   if (result !== null) return result;
   const run = await bot.api.getRun(runId, consoleCaller("alice"));

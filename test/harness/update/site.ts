@@ -14,10 +14,11 @@ import { noVariation } from "#packages/lab/src/api/variation/variation.ts";
 import { simulatedHypervisor } from "#packages/lab/src/simulated.ts";
 import { linodeCloud } from "#cloud/linode.ts";
 import { Blueprint } from "#core/cluster/cluster.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { consoleCaller } from "#core/command/caller.ts";
 import { Secret } from "#core/util/secret.ts";
-import type { Result } from "#core/run/playbook.ts";
+import { toPlain } from "#core/util/text.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { Clock } from "#core/run/services.ts";
 import { systemClock } from "#engine/clock.ts";
 import type { NodeAccess } from "#bot/bot.ts";
@@ -36,8 +37,8 @@ export interface SavedSite {
 
 /** How a run ended. */
 export interface Ending {
-  readonly card: Card;
-  readonly result: Result;
+  readonly card: PlainCard;
+  readonly result: PlainResult;
 }
 
 /** A bot of some version with its machines. */
@@ -176,7 +177,8 @@ export async function openSite(
       let answered = "";
       bot.api.follow(
         runId,
-        ({ card, result }) => {
+        (state) => {
+          const { card, result } = toPlain(state);
           if (result !== null) resolve({ card, result });
           if (card.question === null || card.question.text === answered) return;
           answered = card.question.text;
@@ -205,7 +207,7 @@ export async function openSite(
     async type(text) {
       const submitted = await bot.api.submit(text, caller);
       if (submitted.kind === "run") return follow(submitted.runId);
-      return { card: {} as Card, result: submitted.result };
+      return { card: {} as PlainCard, result: submitted.result };
     },
     async book(text) {
       const submitted = await bot.api.submit(text, caller);

@@ -14,7 +14,7 @@ const channels = [
 const inSlack = ({ slack }: OnCallTeam, channel: string, text: string): FakeMessage | undefined =>
   slack.messages(channel).findLast((message) => JSON.stringify([message.text, message.blocks]).includes(text));
 const inDiscord = ({ discord }: OnCallTeam, channel: string, text: string) =>
-  discord.messages(channel).findLast((message) => message.text.replaceAll("\\", "").includes(text));
+  discord.messages(channel).findLast((message) => message.text.replaceAll(/\\|\*\*/g, "").includes(text));
 
 it("brings an alarm whose channel is archived to the people directly and to other channels, and there once it is open", async () => {
   const team = await openOnCall({ channels, notify: [onCall, { channel: "dev", on: ["audit"] }] });

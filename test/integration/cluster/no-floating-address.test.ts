@@ -7,7 +7,7 @@ import { openBot, type Bot } from "#bot/bot.ts";
 import { submit } from "#chat/console/client.ts";
 import { liveConfig } from "#config/reload.ts";
 import { machineOwner, socketPath } from "#config/state-dir.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { Blueprint } from "#core/cluster/cluster.ts";
 import { benchConfig, openBench, type Bench } from "#test/harness/bot/linode-process.ts";
 import { quickAccess } from "#test/harness/bot/quick-environment.ts";
@@ -67,7 +67,7 @@ const readRecords = async () => ((await call("GET", zone)) as { data: object[] }
 
 /** Types a command and approves its plan. */
 async function type(text: string) {
-  const asked: Card[] = [];
+  const asked: PlainCard[] = [];
   const { result, card } = await submit(socketPath(bench.stateDir), text, machineOwner, {
     card: () => undefined,
     ask: (question) => {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { faultApi } from "#packages/lab/src/faults.ts";
 import { submit } from "#chat/console/client.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { openBot, type Bot } from "#bot/bot.ts";
 import { liveConfig } from "#config/reload.ts";
 import { quickAccess } from "#test/harness/bot/quick-environment.ts";
@@ -25,7 +25,7 @@ afterAll(async () => {
 
 /** Types a command and approves its plan. */
 async function type(text: string) {
-  const asked: Card[] = [];
+  const asked: PlainCard[] = [];
   const outcome = await submit(socketPath(bench.stateDir), text, machineOwner, {
     card: () => undefined,
     ask: (card) => {

@@ -14,7 +14,7 @@ import { liveConfig } from "#config/reload.ts";
 import { machineOwner } from "#config/state-dir.ts";
 import { Blueprint } from "#core/cluster/blueprint.ts";
 import { consoleCaller } from "#core/command/caller.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { AvailabilityReport } from "#features/hosting/availability/report.ts";
 
 const sites = [{ name: "shop", domains: ["shop.example.org"], source: { git: "https://git.example.org/shop.git" } }];
@@ -40,7 +40,7 @@ afterAll(async () => {
 });
 
 /** Runs a command to its end, and approves its plan. */
-async function type(text: string): Promise<Result> {
+async function type(text: string): Promise<PlainResult> {
   const started = await bot.api.submit(text, caller);
   assert(started.kind === "run");
   let answering: Promise<void> | undefined;

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { consoleCaller } from "#core/command/caller.ts";
 import { Blueprint } from "#core/cluster/cluster.ts";
 import { findDifferences } from "#core/cluster/converge.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { Clock } from "#core/run/services.ts";
 import type { Target } from "#core/cluster/target.ts";
 import { sweepIntervalMs } from "#engine/approvals/responses.ts";
@@ -24,6 +24,7 @@ import { liveConfig } from "#config/reload.ts";
 import { openQuickEnvironment } from "#test/harness/bot/quick-environment.ts";
 import { unitItem } from "#cluster/machine/ops/systemd.ts";
 import { repository, writePage } from "#scripts/docs/page-files.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const php = "php8.4-fpm.service";
 
@@ -96,8 +97,8 @@ async function open(): Promise<Bot> {
 }
 
 interface Ended {
-  readonly card: Card;
-  readonly result: Result;
+  readonly card: PlainCard;
+  readonly result: PlainResult;
 }
 
 /** Types a command and says yes to its plan; returns the run. */
@@ -107,12 +108,13 @@ async function start(text: string): Promise<string> {
   return submitted.runId;
 }
 
-function ended(runId: string, answerTo = (card: Card) => card.question?.approveWith ?? ""): Promise<Ended> {
+function ended(runId: string, answerTo = (card: PlainCard) => card.question?.approveWith ?? ""): Promise<Ended> {
   return new Promise((resolve, reject) => {
     let answered = false;
     bot.api.follow(
       runId,
-      ({ card, result }) => {
+      (state) => {
+        const { card, result } = toPlain(state);
         if (result !== null) resolve({ card, result });
         if (card.question === null || answered) return;
         answered = true;
@@ -170,7 +172,7 @@ it("the playbooks are marked as those of an extension, and Nonet's own are not",
 });
 
 it("the run of the page that asks goes on with a yes, and not without", async () => {
-  let asked: Card | undefined;
+  let asked: PlainCard | undefined;
   const refused = await ended(await start("/db promote demo"), (card) => {
     asked = card;
     return "no";

@@ -14,6 +14,7 @@ import {
 } from "#test/harness/engine.ts";
 import { onBothStores, type StoreKind } from "#test/harness/store/stores.ts";
 import { FakeNotifier } from "#test/harness/bot/fake-notifier.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {
@@ -50,7 +51,7 @@ async function waiting(store: StoreKind, risk: Risk, rules: Parameters<typeof op
   const card = async () => {
     const view = await testEngine.engine.view(runId);
     if (view === undefined) throw new Error("no run");
-    return runCard(view);
+    return toPlain(runCard(view));
   };
   return { ...testEngine, notifier, playbook, runId, approval, plan, again: again.resolve, card };
 }

@@ -5,6 +5,7 @@ import type { Risk } from "#core/run/risk.ts";
 import { approvalTimeoutMs } from "#engine/approvals/approvals.ts";
 import { eventOf, never, openTestEngine, testPlan, testPlaybook, type TestEngine } from "#test/harness/engine.ts";
 import { onBothStores, type StoreKind } from "#test/harness/store/stores.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {
@@ -88,7 +89,7 @@ onBothStores((store) => {
     }
     const asking = await engine.view(runId);
     expect(asking?.state).toBe("waiting");
-    expect(asking && runCard(asking).question?.text).toContain(
+    expect(asking && toPlain(runCard(asking)).question?.text).toContain(
       "Needs approval from bob (approval 1 of 2: alice). Type “demo” to confirm.",
     );
     await engine.decide({ ...yes(approval), actor: "bob", typed: "demo" });

@@ -6,6 +6,7 @@ import type { Loss } from "#core/run/loss.ts";
 import { planHash } from "#core/run/plan.ts";
 import type { Playbook } from "#core/run/playbook.ts";
 import { eventOf, freshDir, never, openTestEngine, testPlan, testPlaybook } from "#test/harness/engine.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const rowsSince = (since: number): Loss[] => [{ kind: "rows", site: "shop", since }];
 
@@ -31,7 +32,7 @@ async function startRun(lists: (Loss[] | undefined)[], more: Partial<Pick<Playbo
       engine.decide({ approvalId: id, hash, verdict, via: "console", actor: "alice" }),
     async readImpact() {
       const view = await engine.view(runId);
-      return new Map(view && runCard(view).question?.fields).get("Impact");
+      return new Map(view && toPlain(runCard(view)).question?.fields).get("Impact");
     },
     finish: () => engine.finished(runId, never),
   };

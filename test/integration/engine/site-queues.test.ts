@@ -7,6 +7,7 @@ import { demo, describeTurn, held, ok, quick } from "#test/harness/bot/queued-ru
 import { eventOf, never, openTestEngine, secondInstance, testPlaybook, type Input } from "#test/harness/engine.ts";
 import { onBothStores, onPostgres } from "#test/harness/store/stores.ts";
 import type { StorageLocation } from "#store/state.ts";
+import { toPlain } from "#core/util/text.ts";
 
 type Rest = Omit<SiteScope, "sites">;
 const scoped = (playbook: Playbook<Input>, sites: string[], rest: Rest = {}): Playbook<Input> => ({
@@ -70,7 +71,7 @@ onBothStores((store) => {
     await bot.start(blog.playbook);
     expect(await bot.describeTurn(await bot.start(cluster.playbook))).toBe("1: blog");
     const id = await bot.start(shop);
-    expect(describeQueuePosition(await eventOf(bot.engine, id, "run.waiting"))).toMatch(
+    expect(toPlain(describeQueuePosition(await eventOf(bot.engine, id, "run.waiting")))).toMatch(
       /^2nd in the queue, after \/cluster failover demo, queued by alice/,
     );
     blog.release();

@@ -23,6 +23,7 @@ import {
   workflowTable,
 } from "#test/harness/engine.ts";
 import { onBothStores, onPostgres } from "#test/harness/store/stores.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {
@@ -156,7 +157,7 @@ onBothStores((store) => {
     const { approval } = await eventOf(engine, runId, "approval.requested");
     await untilSuspended(state, 1);
     const view = await engine.view(runId);
-    const card = view && runCard(view);
+    const card = view && toPlain(runCard(view));
     expect(card?.question?.text).toBe(
       "Promote db2? Needs approval from bob (not the requester). Expires at 00:15 UTC; then db1 stays the primary.",
     );

@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { afterAll, beforeEach, expect } from "vitest";
 import { linodeCloud } from "#cloud/linode.ts";
 import { readConfig } from "#config/config.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { consoleCaller } from "#core/command/caller.ts";
 import type { Blueprint } from "#core/cluster/cluster.ts";
 import { describeFailure, OpsError, toFailure } from "#core/util/errors.ts";
+import { toPlain } from "#core/util/text.ts";
 import type { Observed } from "#core/cluster/fact.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { Clock, Services } from "#core/run/services.ts";
 import { systemClock } from "#engine/clock.ts";
 import type { State } from "#store/state.ts";
@@ -27,10 +28,10 @@ import type { BatchQuery } from "#core/cluster/batch-facts.ts";
 
 interface FinishedRun {
   readonly runId: string;
-  readonly card: Card;
-  readonly result: Result;
+  readonly card: PlainCard;
+  readonly result: PlainResult;
   /** The cards that waited for an approval. */
-  readonly asked: readonly Card[];
+  readonly asked: readonly PlainCard[];
 }
 
 /**
@@ -175,10 +176,11 @@ export async function openClusterHarness(
   /** Waits for the end of a run, and approves with these answers, or else with what the card asks for. */
   const finishRun = (runId: string, answers: readonly string[] = []) =>
     new Promise<FinishedRun>((resolve, reject) => {
-      const asked: Card[] = [];
+      const asked: PlainCard[] = [];
       bot.api.follow(
         runId,
-        ({ card, result }) => {
+        (state) => {
+          const { card, result } = toPlain(state);
           if (result !== null) resolve({ runId, card, result, asked });
           const { question } = card;
           if (question === null || asked.at(-1)?.question?.text === question.text) return;
@@ -260,7 +262,8 @@ export async function openClusterHarness(
     send,
     /** That of the plan which was approved. */
     readRisk: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).approval?.risk,
-    readPlan: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).approval?.plan,
+    readPlan: async (runId: string) =>
+      toPlain((await bot.api.getRun(runId, consoleCaller(machineOwner))).approval?.plan),
     /** Those of its plan, and of the questions that got a yes. */
     readLosses: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).losses,
     readFailure: async (runId: string) => (await bot.api.getRun(runId, consoleCaller(machineOwner))).failure,

@@ -5,13 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { receive, Request, send } from "#chat/console/protocol.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import type { Failure } from "#core/util/errors.ts";
 import { noPty, openPty, type Pty } from "#test/harness/cli/terminal.ts";
 import { sampleQuestion } from "#test/harness/chat/cards.ts";
 
 const runId = "run";
-const card = (change: Partial<Card>): Card => ({
+const card = (change: Partial<PlainCard>): PlainCard => ({
   title: "/cluster destroy demo",
   state: "asking",
   verdict: "",

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { AccessConfig } from "#auth/access-config.ts";
 import { submit, type CommandOutcome } from "#chat/console/client.ts";
 import { readConfig } from "#config/config.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { openBot, type Bot } from "#bot/bot.ts";
 import { machineOwner, socketPath } from "#config/state-dir.ts";
 import { openDemoEnvironment, type DemoEnvironment, demoConfigFor } from "#packages/demo/src/environment.ts";
@@ -45,7 +45,7 @@ afterAll(async () => {
 const type = (
   text: string,
   user = machineOwner,
-  seen: (card: Card) => void = () => undefined,
+  seen: (card: PlainCard) => void = () => undefined,
 ): Promise<CommandOutcome> =>
   submit(socketPath(stateDir), text, user, {
     card: seen,
@@ -55,14 +55,14 @@ const type = (
 /** Types a command; resolves with the first card that fits, and with its end. */
 async function typeUntil(
   text: string,
-  fits: (card: Card) => boolean,
-): Promise<{ card: Card; end: Promise<CommandOutcome> }> {
-  const { promise, resolve } = Promise.withResolvers<Card>();
+  fits: (card: PlainCard) => boolean,
+): Promise<{ card: PlainCard; end: Promise<CommandOutcome> }> {
+  const { promise, resolve } = Promise.withResolvers<PlainCard>();
   const end = type(text, machineOwner, (card) => fits(card) && resolve(card));
   return { card: await Promise.race([promise, end.then((outcome) => outcome.card)]), end };
 }
 
-const idOf = (card: Card): string =>
+const idOf = (card: PlainCard): string =>
   /[0-9a-f]{8}/.exec(card.facts.find(([name]) => name === "run")?.[1] ?? "")?.[0] ?? "";
 
 it("queues a build while the cluster is locked, and starts it after the unlock", { timeout: 120_000 }, async () => {
@@ -87,7 +87,7 @@ it("queues a build while the cluster is locked, and starts it after the unlock",
 
 it("cancels a run at the next safe point, says what was changed, and resumes it", { timeout: 120_000 }, async () => {
   expect((await type("/cluster destroy demo")).result).toMatchObject({ ok: true });
-  const atWork = ({ checklist }: Card) => checklist.some(({ title }) => title.startsWith("Create "));
+  const atWork = ({ checklist }: PlainCard) => checklist.some(({ title }) => title.startsWith("Create "));
   const build = await typeUntil("/cluster build demo", atWork);
   const id = idOf(build.card);
   await expect(type(`/runs resume ${id}`)).rejects.toThrow("has not finished");

@@ -5,7 +5,7 @@ import { FakeNotifier } from "#test/harness/bot/fake-notifier.ts";
 import { onBothStores } from "#test/harness/store/stores.ts";
 import type { DatabaseState } from "#cluster/database/ops/facts/database.ts";
 import type { FirewallState } from "#cluster/firewall/ops/facts/firewall.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { Card, PlainCard } from "#core/cards/card.ts";
 import type { Delivery, TextMessage } from "#core/run/notifier.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { minuteMs } from "#core/util/time-units.ts";
@@ -15,7 +15,7 @@ import { cutPower } from "./incident-stage.ts";
 import { failOver, openWatched } from "./monitored-bot.ts";
 
 /** A message outside of threads: a card as it is now, or a line. */
-type Shown = { readonly card?: Card | undefined; readonly line?: string; readonly mentions: readonly string[] };
+type Shown = { readonly card?: PlainCard | undefined; readonly line?: string; readonly mentions: readonly string[] };
 
 class Channel extends FakeNotifier {
   readonly #shown: (() => Shown)[] = [];

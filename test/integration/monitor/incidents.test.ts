@@ -9,6 +9,7 @@ import { quorumState, type QuorumState } from "#cluster/pair/ops/facts/quorum.ts
 import { noticeCard } from "#core/cards/notice-card.ts";
 import { findClosingReason, stageOf } from "#core/monitoring/notice.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { toPlain } from "#core/util/text.ts";
 import { createAvailabilityHistory } from "#store/availability.ts";
 import { cutPower, handOverFullDisk, openIncidentStage, stallTakeover } from "./incident-stage.ts";
 import { createReport } from "#test/harness/fixtures/sync-state.ts";
@@ -124,7 +125,7 @@ test.each(["power", "drift"])(
     await look(16);
     const cards = await listCards();
     expect(cards.map(findClosingReason)).toEqual(["alice drained db2"]);
-    expect(JSON.stringify(cards.map((notice) => noticeCard(notice)))).not.toMatch(/Resolved|No action/);
+    expect(JSON.stringify(cards.map((notice) => toPlain(noticeCard(notice))))).not.toMatch(/Resolved|No action/);
   },
 );
 

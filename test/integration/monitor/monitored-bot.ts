@@ -6,7 +6,7 @@ import { createBotApi } from "#app/bot-api.ts";
 import { release } from "#test/harness/fixtures/release.ts";
 import { openRegistry } from "#config/registry/registry.ts";
 import type { Caller } from "#core/command/caller.ts";
-import type { Playbook, Result } from "#core/run/playbook.ts";
+import type { Playbook, PlainResult } from "#core/run/playbook.ts";
 import type { CheckRound } from "#core/monitoring/monitoring.ts";
 import type { StorageLocation } from "#store/state.ts";
 import type { DatabaseState } from "#cluster/database/ops/facts/database.ts";
@@ -18,6 +18,7 @@ import { FakeNotifier } from "#test/harness/bot/fake-notifier.ts";
 import { watchedNodes, type WatchedNodes } from "#test/harness/bot/monitored-nodes.ts";
 import { secrets, aCluster } from "#test/harness/fixtures/cluster.ts";
 import { features } from "#bot/features.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const { commands, playbooks: known } = await openRegistry(null);
 const accessConfig = AccessConfig.parse({
@@ -132,17 +133,17 @@ export async function openWatched(
       }
     },
     /** What a command answers at once. */
-    async answer(this: void, text: string, caller: Caller = alice): Promise<Result> {
+    async answer(this: void, text: string, caller: Caller = alice): Promise<PlainResult> {
       const submitted = await api.submit(text, caller);
       if (submitted.kind !== "answer") throw new Error("it is no answer");
       return submitted.result;
     },
     /** What a run that only looks comes to. */
-    async result(this: void, text: string): Promise<Result | null> {
+    async result(this: void, text: string): Promise<PlainResult | null> {
       const submitted = await api.submit(text, alice);
       if (submitted.kind !== "run") throw new Error("it started nothing");
       await engine.finished(submitted.runId, never);
-      return (await engine.view(submitted.runId))?.result ?? null;
+      return toPlain((await engine.view(submitted.runId))?.result ?? null);
     },
     /** Titles of all notices that were told, oldest first. */
     titles: () => notifier.messages.filter(({ runId }) => runId === null).map(({ cards }) => cards[0]?.title),

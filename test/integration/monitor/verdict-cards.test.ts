@@ -12,13 +12,14 @@ import { features } from "#bot/features.ts";
 import { cardHeadline } from "#render/message/checklist.ts";
 import { alice, carol, openWatched } from "./monitored-bot.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const place = () => ({ stateDir: freshDir(), databaseUrl: null });
 
 async function inspectReplication({ api, engine }: Awaited<ReturnType<typeof openWatched>>) {
   const submitted = await api.submit("/inspect replication demo", alice);
   if (submitted.kind !== "run") throw new Error("it started nothing");
-  return runCard(await engine.finished(submitted.runId, never));
+  return toPlain(runCard(await engine.finished(submitted.runId, never)));
 }
 
 test("the card of a broken replication begins with the error and what is missing, and has each fact once", async () => {
@@ -120,7 +121,7 @@ test("a rejected plan is no failure", async () => {
   const { runId } = await engine.start(playbook, demo, "alice");
   const { id: approvalId, hash } = (await eventOf(engine, runId, "approval.requested")).approval;
   await engine.decide({ approvalId, hash, verdict: "rejected", actor: "alice", via: "console" });
-  expect(cardHeadline(runCard(await engine.finished(runId, never)), 100)).toBe("– /cluster test demo");
+  expect(cardHeadline(toPlain(runCard(await engine.finished(runId, never))), 100)).toBe("– /cluster test demo");
   await close();
 });
 
@@ -139,7 +140,7 @@ test("what is confidential is shown to the person who asked, and to nobody else"
   const result = { ...ok, confidential: "Password: hunter2", data: { password: "hunter2" } };
   Object.assign(failover, { run: async () => result });
   const { runId } = await engine.start(failover, demo, "alice");
-  const card = runCard(await engine.finished(runId, never));
+  const card = toPlain(runCard(await engine.finished(runId, never)));
   const others = [card, await answer(`/runs details ${runId}`, carol), await api.getRun(runId, carol)];
   expect(JSON.stringify(others)).not.toContain("hunter2");
   expect(await api.submit(`/runs details ${runId}`, alice)).toMatchObject({
@@ -152,6 +153,6 @@ test("the notice of a run that ends with bad news has no tick either", async () 
   const { engine, failover, state } = await openWatched(place());
   Object.assign(failover, { run: async () => ({ ...ok, brief: { verdict: "It needed 115 %.", level: "warning" } }) });
   await engine.finished((await engine.start(failover, demo, "alice")).runId, never);
-  const cards = (await selectNotices(state.store, "topic = 'ended'")).map((notice) => noticeCard(notice));
+  const cards = (await selectNotices(state.store, "topic = 'ended'")).map((notice) => toPlain(noticeCard(notice)));
   expect(cards).toMatchObject([{ state: "asking", nextStep: null }]);
 });

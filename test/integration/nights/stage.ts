@@ -3,12 +3,13 @@ import type { Caller } from "#core/command/caller.ts";
 import { Blueprint, joinInventory } from "#core/cluster/cluster.ts";
 import { formatLocalTime } from "#core/util/hours.ts";
 import type { Notice } from "#core/monitoring/notice.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { RunEvent, RunView } from "#core/run/run-events.ts";
 import { FakeNotifier } from "#test/harness/bot/fake-notifier.ts";
 import { slack } from "#test/harness/bot/people.ts";
 import { type NightBot, openNightBot } from "./bot.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { toPlain } from "#core/util/text.ts";
 import type { World } from "./world.ts";
 
 export const [alice, carol] = [slack("U1"), slack("U3")];
@@ -174,14 +175,14 @@ export class Stage {
   }
 
   /** Gives a command, has bob agree to an outage and the caller to all else, and waits for the result. */
-  async type(text: string, caller: Caller = alice): Promise<Result> {
+  async type(text: string, caller: Caller = alice): Promise<PlainResult> {
     const { api } = this.bot;
     const submitted = await api.submit(text, caller);
     if (submitted.kind === "answer") return submitted.result;
     for (;;) {
       await this.#settle();
       const { state, result, failure, approval } = await this.view(submitted.runId);
-      if (result !== null) return result;
+      if (result !== null) return toPlain(result);
       if (failure !== null) return { ok: false, verdict: failure.message };
       if (state === "waiting") await api.answer(submitted.runId, approval?.risk === "outage" ? bob : caller, "yes");
       else if (this.world.clock.isAwaited()) await this.step(10 * 1000);

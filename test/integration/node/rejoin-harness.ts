@@ -4,13 +4,14 @@ import { join } from "node:path";
 import { afterAll, beforeEach } from "vitest";
 import { linodeCloud } from "#cloud/linode.ts";
 import { readConfig } from "#config/config.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { consoleCaller } from "#core/command/caller.ts";
 import { observeCluster } from "#cluster/health/observe-cluster.ts";
 import { Blueprint, joinInventory, plannedNodes, type PairRole } from "#core/cluster/cluster.ts";
 import { fileSystems } from "#cluster/machine/ops/facts/file-systems.ts";
 import { OpsError } from "#core/util/errors.ts";
-import type { Result } from "#core/run/playbook.ts";
+import { toPlain } from "#core/util/text.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { Clock, Services } from "#core/run/services.ts";
 import type { Target } from "#core/cluster/target.ts";
 import { sweepIntervalMs } from "#engine/approvals/responses.ts";
@@ -115,16 +116,17 @@ async function openRejoinStage() {
   /** Gives a command and answers what it asks: `yes` and `no`, or what it wants typed. */
   async function type(text: string, answers: readonly string[] = []) {
     const { promise, resolve, reject } = Promise.withResolvers<{
-      card: Card;
-      result: Result;
-      asked: readonly Card[];
+      card: PlainCard;
+      result: PlainResult;
+      asked: readonly PlainCard[];
     }>();
     const reply = await bot.api.submit(text, consoleCaller(machineOwner));
     if (reply.kind !== "run") throw new Error(`${text} began no run`);
-    const asked: Card[] = [];
+    const asked: PlainCard[] = [];
     bot.api.follow(
       reply.runId,
-      ({ card, result }) => {
+      (state) => {
+        const { card, result } = toPlain(state);
         if (result !== null) resolve({ card, result, asked });
         const { question } = card;
         if (question === null || asked.at(-1)?.question?.text === question.text) return;
@@ -141,7 +143,7 @@ async function openRejoinStage() {
     play: () => play,
     calm: () => (play = calm()),
     /** What a command answers at once. */
-    async answer(text: string): Promise<Result> {
+    async answer(text: string): Promise<PlainResult> {
       const reply = await bot.api.submit(text, consoleCaller(machineOwner));
       if (reply.kind !== "answer") throw new Error(`${text} began a run`);
       return reply.result;

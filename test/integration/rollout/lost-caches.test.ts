@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { locateSiteEntry } from "#cluster/balancer/desired/forwarding.ts";
 import { reveal, type MaybeSecret } from "#core/util/secret.ts";
+import { plainText } from "#core/util/text.ts";
 import { cachedSites } from "#features/hosting/traffic/ops/facts/cached-sites.ts";
 import { builtCluster } from "./edits.ts";
 import { editByHand, openStories, type Played } from "./play-change.ts";
@@ -22,7 +23,8 @@ const listWritten = ({ changes }: Played, site = "shop") =>
     .map(({ after }) => cachedSites.parse(reveal((after as { readonly content: MaybeSecret }).content)));
 
 const listCacheLosses = ({ plan }: Played) => plan?.losses?.filter((loss) => "name" in loss && loss.name === "cache");
-const listCacheWarnings = ({ plan }: Played) => plan?.warnings?.filter((text) => text.includes("page cache")) ?? [];
+const listCacheWarnings = ({ plan }: Played) =>
+  plan?.warnings?.filter((text) => plainText(text).includes("page cache")) ?? [];
 
 describe("a site that the balancers cache unasked", () => {
   test("is named by the first build, with how to keep the cache, and by no later one", async () => {

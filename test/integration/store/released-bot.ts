@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { linodeCloud } from "#cloud/linode.ts";
 import { consoleCaller, type Caller } from "#core/command/caller.ts";
 import type { Card } from "#core/cards/card.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { clusterTag, nodeLabel, nodePlan } from "#core/cluster/cluster.ts";
 import type { Services } from "#core/run/services.ts";
 import { openBot, type NodeAccess } from "#bot/bot.ts";
@@ -16,6 +16,7 @@ import { recordBuild } from "#store/last-build.ts";
 import { openStoreAt, type State } from "#store/state.ts";
 import { openSecondConnection } from "#test/harness/store/second-connection.ts";
 import { copyRelease } from "./releases.ts";
+import { toPlain } from "#core/util/text.ts";
 
 /** People of the configuration. */
 export const alice = consoleCaller("root");
@@ -72,10 +73,11 @@ export async function start(api: Api, command: string): Promise<string> {
 /** Follows a run to its end and approves all it asks. */
 export function finishRun(api: Api, runId: string, approver: Caller) {
   const questions: string[] = [];
-  return new Promise<{ card: Card; result: Result; questions: readonly string[] }>((resolve, reject) => {
+  return new Promise<{ card: Card; result: PlainResult; questions: readonly string[] }>((resolve, reject) => {
     api.follow(
       runId,
-      ({ card, result }) => {
+      (state) => {
+        const { card, result } = toPlain(state);
         if (result !== null) resolve({ card, result, questions });
         const { question } = card;
         if (question === null || questions.includes(question.id)) return;

@@ -6,6 +6,7 @@ import { runCard } from "#core/cards/run-card.ts";
 import type { CheckRound } from "#core/monitoring/monitoring.ts";
 import type { RunView } from "#core/run/run-events.ts";
 import { hourMs, minuteMs } from "#core/util/time-units.ts";
+import { toPlain } from "#core/util/text.ts";
 
 onBothStores((store) => {
   /** alice has approved a run for 02:00, which is two hours away. */
@@ -81,7 +82,7 @@ onBothStores((store) => {
     const other = await engine.start(quick("other"), demo, "bob");
     expect(await engine.finished(other.runId, never)).toMatchObject({ state: "done" });
     const view = await engine.view(runId);
-    expect(view && runCard(view)).toMatchObject({
+    expect(view && toPlain(runCard(view))).toMatchObject({
       verdict: "Approved. It starts on Thursday 2026-01-01 02:00 UTC.",
       actions: [{ label: "Cancel" }],
     });

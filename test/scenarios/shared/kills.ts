@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { newBot, runOf } from "#test/harness/lab/killed-bot.ts";
 import { submit } from "#chat/console/client.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { OpsError } from "#core/util/errors.ts";
 import type { Result } from "#core/run/playbook.ts";
 import { machineOwner } from "#config/state-dir.ts";
@@ -14,14 +14,14 @@ export async function typeKilled(socket: string, text: string): Promise<{ result
   const steps: string[] = [];
   const at: { run: string | null } = { run: null };
   let bot = await newBot();
-  const card = ({ checklist, facts }: Card): void => {
+  const card = ({ checklist, facts }: PlainCard): void => {
     const step = checklist.find(({ state, title }) => state === "running" && !steps.includes(title));
     at.run ??= runOf(facts);
     if (step === undefined || at.run === null || bot.killed) return;
     steps.push(step.title);
     bot.kill("SIGKILL");
   };
-  const ask = ({ question }: Card) => Promise.resolve(question?.approveWith ?? null);
+  const ask = ({ question }: PlainCard) => Promise.resolve(question?.approveWith ?? null);
   try {
     for (;;) {
       const gone = once(bot, "exit");

@@ -2,6 +2,7 @@ import { setTimeout } from "node:timers/promises";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { toFailure } from "#core/util/errors.ts";
+import { toPlain } from "#core/util/text.ts";
 import { HostedSite } from "#core/settings/hosted-site.ts";
 import { generateSecrets } from "#store/generate.ts";
 import { newKeyPair } from "#store/login-keys.ts";
@@ -63,7 +64,7 @@ ${composer} config --global repo.packagist.org false; ${composer} config --globa
         write,
         async deploy(message, more) {
           inside(`cd ${work}; git add --all; git commit -qm '${message}'; git push -q /root/${name}.git HEAD:main`);
-          const { ok, verdict, text } = await deploy({ ...site, ...more });
+          const { ok, verdict, text } = toPlain(await deploy({ ...site, ...more }));
           if (!ok) throw new Error(`${verdict}\n${text ?? ""}`);
           report(verdict);
         },

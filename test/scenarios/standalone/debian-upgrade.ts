@@ -8,7 +8,7 @@ import { submit } from "#chat/console/client.ts";
 import type { Card } from "#core/cards/card.ts";
 import { toFailure } from "#core/util/errors.ts";
 import { outageToJson } from "#core/cluster/outage.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { livenessPath } from "#cluster/nginx/desired/nginx.ts";
 import { openLabInUse } from "#test/harness/lab/in-use/lab-in-use.ts";
 import { report } from "#test/harness/lab/open-lab.ts";
@@ -20,7 +20,7 @@ async function play(): Promise<void> {
   const stateDir = lab.demoDir;
 
   /** Gives a command, approves what it asks, and tells each step that is done. @throws Error with its verdict when it fails */
-  async function type(text: string): Promise<Result> {
+  async function type(text: string): Promise<PlainResult> {
     const told = new Set<string>();
     const card = ({ checklist }: Card) => {
       for (const { title, state, sentence } of checklist) {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { canonicalJson } from "#core/util/json.ts";
+import { toPlain } from "#core/util/text.ts";
 import { applyRunEvent, type RunEvent, type RunView } from "#core/run/run-events.ts";
 import { runCard } from "#core/cards/run-card.ts";
 import { toAuditEntry } from "#engine/journal/audit-entries.ts";
@@ -165,7 +166,7 @@ function countWrongs(undisturbed: BuildRecord, { ending, events }: BuildRecord):
   }
   const data = z.object({ changed: z.number() }).parse(ending.result.data);
   if (data.changed !== view.changed) found.push(`the result counts ${data.changed}, the journal ${view.changed}`);
-  if (!isDeepStrictEqual(ending.card, JSON.parse(JSON.stringify(runCard(view)))))
+  if (!isDeepStrictEqual(ending.card, JSON.parse(JSON.stringify(toPlain(runCard(view))))))
     found.push("the card is not the journal's");
   const starts = events.filter((event) => event.kind === "run.started");
   if (view.resumed !== starts.length - 1) found.push("the card counts its interruptions wrong");

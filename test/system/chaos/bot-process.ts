@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { z } from "zod";
-import type { Card } from "#core/cards/card.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainCard } from "#core/cards/card.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { compileCache } from "#test/harness/test-run/compile-cache.ts";
 import { key } from "#test/harness/engine.ts";
 import type { BotOptions } from "./bot.ts";
@@ -13,8 +13,8 @@ import type { Moment } from "#test/harness/update/crash-moments.ts";
 /** How the run ended, as the bot's API reported it. */
 export interface Ending {
   readonly runId: string;
-  readonly card: Card;
-  readonly result: Result;
+  readonly card: PlainCard;
+  readonly result: PlainResult;
 }
 
 /** A bot in a separate process. */
@@ -34,7 +34,7 @@ export interface Bot {
 
 const Told = z.union([
   z.object({ moment: z.string() }),
-  z.object({ runId: z.string(), card: z.custom<Card>(Boolean), result: z.custom<Result>(Boolean) }),
+  z.object({ runId: z.string(), card: z.custom<PlainCard>(Boolean), result: z.custom<PlainResult>(Boolean) }),
   z.object({ runId: z.string() }),
 ]);
 

@@ -22,6 +22,7 @@ import { playbook } from "#core/run/playbook.ts";
 import type { Engine } from "#engine/engine.ts";
 import { console, slack } from "#test/harness/bot/people.ts";
 import { freshDir, eventOf, never, openTestEngine, testPlan, type TestEngine } from "#test/harness/engine.ts";
+import { plainText } from "#core/util/text.ts";
 
 const scale = playbook({
   name: "scale",
@@ -185,7 +186,7 @@ it("asks each of two people at a console once, and shows both the result", async
     const asked: string[] = [];
     const typed = (user: string, seen: () => void) =>
       submit(path, "/cluster wipe prod", user, {
-        card: ({ question }) => question?.text.includes("approval 1 of 2") === true && seen(),
+        card: ({ question }) => plainText(question?.text ?? "").includes("approval 1 of 2") && seen(),
         ask: async ({ question }) => {
           asked.push(`${user}: ${question?.approveWith}`);
           return question?.approveWith ?? null;

@@ -4,6 +4,7 @@ import type { NoticeInput } from "#core/monitoring/notice.ts";
 import { console, slack } from "#test/harness/bot/people.ts";
 import { eventOf, never } from "#test/harness/engine.ts";
 import { asked, button, cardOf, api, discord, inSlack, world, withTwoChats } from "./two-chats.ts";
+import { toPlain } from "#core/util/text.ts";
 
 withTwoChats();
 
@@ -89,7 +90,7 @@ it("keeps its state and its help while somebody takes care of an alert, who is n
   await world.engine.notices.raise({ ...lag, topic: "watch", severity: "critical", next });
   await answer("/notices ack prod", slack("U2"));
   const [taken] = await world.engine.notices.taken();
-  expect(taken && noticeCard(taken)).toMatchObject({
+  expect(taken && toPlain(noticeCard(taken))).toMatchObject({
     state: "failed",
     nextStep: "bob is handling it: /inspect all prod",
     actions: [{ label: "Inspect all" }],

@@ -15,6 +15,7 @@ import { consoleCaller, type Caller, type Identity } from "#core/command/caller.
 import { command } from "#core/command/command.ts";
 import { eventOf, freshDir, never, openTestEngine, restartPlaybook, type TestEngine } from "#test/harness/engine.ts";
 import { slack } from "#test/harness/bot/people.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const commands = [
   command({ name: "cluster restart", summary: "", access: "operator", playbook: restartPlaybook }),
@@ -172,7 +173,7 @@ it("takes two reviews where nobody knows who approved alone, as it may be one of
   const runId = await ask(owner("zoe"));
   await api.answer(runId, owner("zoe"), "break-glass the site is down");
   const { review } = await eventOf(world.engine, runId, "glass.broken");
-  const { facts } = runCard(await world.engine.finished(runId, never));
+  const { facts } = toPlain(runCard(await world.engine.finished(runId, never)));
   expect(Object.fromEntries(facts)["BREAK-GLASS"]).toContain("approved by nonet (login zoe) alone: the site is down");
   const records = await world.engine.audit.records();
   expect(records.find(({ kind }) => kind === "glass.broken")).toMatchObject({ actor: "nonet", data: { login: "zoe" } });

@@ -18,6 +18,7 @@ import { command, respond } from "#core/command/command.ts";
 import { examplesOf } from "#core/command/examples.ts";
 import { playbook, type Playbook, type Run } from "#core/run/playbook.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
+import { toPlain } from "#core/util/text.ts";
 import { previewPath } from "#features/hosting/sites/desired/site-versions.ts";
 import { passPath } from "#features/hosting/traffic/desired/traffic.ts";
 import { FakeNotifier } from "#test/harness/bot/fake-notifier.ts";
@@ -312,7 +313,7 @@ test("who may only approve sees the plan, but not the result", async () => {
   const runId = await start("/own pause prod shop");
   const nick = webCaller("nick");
   const run = await api.getRun(runId, nick);
-  expect(runCard(run).question?.text).toContain(`${canary}-plan`);
+  expect(toPlain(runCard(run)).question?.text).toContain(`${canary}-plan`);
   expect(JSON.stringify(await press("plan", runId, nick, run.approval?.hash))).toContain(`${canary}-plan`);
   expect(await api.submit(`/runs show ${runId}`, slack("U7", "C2"))).toMatchObject({ kind: "run" });
   await api.answer(runId, nick, "yes");

@@ -13,7 +13,7 @@ import { AccessConfig } from "#auth/access-config.ts";
 import { createBotApi } from "#app/bot-api.ts";
 import { release } from "#test/harness/fixtures/release.ts";
 import type { Caller } from "#core/command/caller.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { ClusterName } from "#core/cluster/cluster.ts";
 import { command } from "#core/command/command.ts";
 import type { BotApi, MessageRef } from "#core/command/bot-api.ts";
@@ -147,10 +147,10 @@ export async function asked(text: string) {
   return { runId: submitted.runId, at: messageRef, id: (label: string) => button(cardOf(submitted.runId), label) };
 }
 
-export const cardOf = (runId: string): Card | undefined =>
+export const cardOf = (runId: string): PlainCard | undefined =>
   inSlack.messages.find((message) => message.runId === runId)?.cards.at(-1);
 
-export function button(card: Card | undefined, label: string): string {
+export function button(card: PlainCard | undefined, label: string): string {
   const found = card?.actions.find((action) => action.label === label);
   if (found === undefined) throw new Error(`there is no button ${label}: ${JSON.stringify(card?.actions)}`);
   return found.id;

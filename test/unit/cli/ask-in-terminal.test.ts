@@ -7,11 +7,16 @@ import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { submitInTerminal } from "#chat/console/ask-in-terminal.ts";
 import { receive, send, type Request } from "#chat/console/protocol.ts";
-import { emptyCard, type Card } from "#core/cards/card.ts";
+import { emptyCard, type PlainCard } from "#core/cards/card.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const result = { ok: true, verdict: "Done." };
 const question = { id: "1", text: "Deploy shop?", effect: "Deploy shop?", notes: "", approveWith: "yes" };
-const asking: Card = { ...emptyCard, state: "asking", question: { ...question, fields: [], changes: [], details: [] } };
+const asking: PlainCard = {
+  ...toPlain(emptyCard),
+  state: "asking",
+  question: { ...question, fields: [], changes: [], details: [] },
+};
 
 /** Follows a colleague's run that waits for an approval. */
 async function watch() {

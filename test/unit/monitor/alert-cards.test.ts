@@ -12,6 +12,7 @@ import { openSqlite } from "#store/sql/sqlite.ts";
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { toPlain } from "#core/util/text.ts";
 
 const folder = mkdtempDisposableSync(join(tmpdir(), "nonet-"));
 const store = openSqlite(folder.path, () => undefined);
@@ -21,7 +22,7 @@ async function showAlert(fault: Fault) {
   const stage = await createAlertStage(store);
   fault(stage);
   const [notice = expect.unreachable()] = await stage.look(2);
-  const card = noticeCard(notice);
+  const card = toPlain(noticeCard(notice));
   return { ...card, headline: cardHeadline(card, 150), buttons: card.actions.map(({ label }) => label), notice };
 }
 
@@ -38,7 +39,7 @@ test.each(Object.entries(faults))(
   { tags: "ci" },
   async (kind, fault) => {
     const { alert, allClear, kinds } = await playScene(store, fault);
-    const [open, over] = [noticeCard(alert), noticeCard(allClear)];
+    const [open, over] = [toPlain(noticeCard(alert)), toPlain(noticeCard(allClear))];
     expect(kinds).toContain(kind);
     expect(cardHeadline(open, 150)).toMatch(/^(🚨|⚠️|ℹ️) prod: [^…]+$/);
     expect(open.impact).toMatch(/visitors|site/i);
@@ -117,7 +118,7 @@ test("a chrony that does not run is to be started", async () => {
 
 test("the all-clear of a failover says which node is active", async () => {
   const { allClear } = await playScene(store, faults.moved);
-  expect(noticeCard(allClear).verdict).toBe("db2 is the active database now, and can stay so.");
+  expect(toPlain(noticeCard(allClear)).verdict).toBe("db2 is the active database now, and can stay so.");
 });
 
 test("missing backups get no tick, and offer their remedy", async () => {
@@ -138,7 +139,7 @@ test("a card that has called people does not say that they will be called", asyn
 
 test("an all-clear says what is well again", async () => {
   const { allClear, messages } = await playScene(store, cutPower("db2"));
-  expect(cardHeadline(noticeCard(allClear), 150)).toBe("✓ prod: db2 is back, after 48 s");
+  expect(cardHeadline(toPlain(noticeCard(allClear)), 150)).toBe("✓ prod: db2 is back, after 48 s");
   expect(messages).toEqual(["✓ prod: db2 is back, after 48 s"]);
   expect(allClear.title).toBe("prod: db2 is offline at Linode");
 });
@@ -200,6 +201,8 @@ test("the all-clear of a firewall does not call a site that is down all right", 
   combine(faults.firewall, faults["site down"])(stage);
   await stage.look(1);
   stage.found = [];
-  const cards = (await stage.look(1)).map((notice) => noticeCard(notice)).filter(({ state }) => state === "done");
+  const cards = (await stage.look(1))
+    .map((notice) => toPlain(noticeCard(notice)))
+    .filter(({ state }) => state === "done");
   expect(cards).toMatchObject([{ impact: "shop is down: visitors are not served.", nextStep: null }]);
 });

@@ -6,6 +6,7 @@ import { createMachine } from "#playbooks/steps/machines/create.ts";
 import { clusterTag, nodePlan, type Inventory, type OperatingSystem } from "#core/cluster/cluster.ts";
 import type { Run } from "#core/run/playbook.ts";
 import { Secret } from "#core/util/secret.ts";
+import { plainText } from "#core/util/text.ts";
 import { aCluster } from "#test/harness/fixtures/cluster.ts";
 import { cloudOn } from "../cloud/cloud.ts";
 
@@ -45,7 +46,7 @@ async function create({ answers = true, os }: { answers?: boolean; os?: Operatin
         shutdownSignal: signal,
         report: () => undefined,
       });
-      said = sentence;
+      said = plainText(sentence);
       return value;
     },
   };

@@ -19,7 +19,7 @@ const inline = [
   [/<@!?(\d+)>/, (match, _go, names) => mention(`@${names.users[match[1]] ?? "unknown-user"}`)],
   [/<#(\d+)>/, (match, _go, names) => mention(`#${names.channels[match[1]] ?? "unknown"}`)],
   [/@(?:everyone|here)\b/, (match) => mention(match[0])],
-  [/<t:(\d+)(?::([tTdDfFR]))?>/, (match) => time(Number(match[1]), match[2] ?? "f")],
+  [/<t:(\d+)(?::([tTdDfFsSR]))?>/, (match) => time(Number(match[1]), match[2] ?? "f")],
 ];
 
 function colourDiffLine(line) {
@@ -42,6 +42,8 @@ function time(seconds, style) {
     T: { timeStyle: "medium" },
     d: { dateStyle: "short" },
     D: { dateStyle: "long" },
+    s: { dateStyle: "short", timeStyle: "short" },
+    S: { dateStyle: "short", timeStyle: "medium" },
     F: { dateStyle: "full", timeStyle: "short" },
   };
   const text =

@@ -211,5 +211,8 @@ export class Markup {
 /** Fills in a date format, in UTC; of Slack's many kinds of dates it knows one. */
 function formatDate(at: number, format: string): string {
   const [date = "", time = ""] = new Date(at).toISOString().split("T");
-  return format.replaceAll(/\{time\w*\}/g, time.slice(0, 5)).replaceAll(/\{\w*\}/g, date);
+  return format
+    .replaceAll("{time_secs}", time.slice(0, 8))
+    .replaceAll("{time}", time.slice(0, 5))
+    .replaceAll(/\{\w*\}/g, date);
 }

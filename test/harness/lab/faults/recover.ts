@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { NoticeList, type Harness } from "../cluster.ts";
 import { onNode } from "../on-nodes.ts";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import { report } from "../open-lab.ts";
 import { measureWait } from "#test/harness/poll-until.ts";
 
@@ -31,7 +31,7 @@ export function chooseCommand(offers: readonly string[], given: ReadonlyMap<stri
     .at(0);
 }
 
-const listOffers = ({ next = [] }: Result): string[] => next.map(({ command }) => command);
+const listOffers = ({ next = [] }: PlainResult): string[] => next.map(({ command }) => command);
 
 /** Waits until admin1 has both data pairs in sync, or the time is over. Until then it asks no other node. */
 export async function waitUntilInSync({ stateDir, status }: Harness, seconds: number): Promise<void> {
@@ -48,7 +48,7 @@ export async function recover(harness: Harness, signal?: AbortSignal, seconds = 
   const readClock = () => (performance.now() - begun) / 1000;
   const timeout = AbortSignal.timeout(seconds * 1000);
   const end = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
-  const ask = (text: string): Promise<Result> =>
+  const ask = (text: string): Promise<PlainResult> =>
     harness.answer(text, end).catch((error: unknown) => ({ ok: false, verdict: String(error) }));
   const given = new Map<string, number>();
   const commands: string[] = [];

@@ -5,7 +5,9 @@ import { expect, it } from "vitest";
 import { discordMessage } from "#chat/discord/card.ts";
 import type { Card } from "#core/cards/card.ts";
 import { cards } from "#test/harness/chat/cards.ts";
-import { textOf } from "./assertions.ts";
+import { read, textOf } from "./assertions.ts";
+import { compose, joinText } from "#core/util/text.ts";
+import { asTime, asDateTime, asExactTime, asCommand, asName } from "#core/util/spans.ts";
 
 const { now } = cards;
 const inside = (card: Card) => discordMessage(card, { now }).components.flatMap(({ components }) => components);
@@ -109,14 +111,36 @@ it("renders a short answer as title and text only", () => {
   expect(texts(cards.answer)).toEqual(["## ✓ /lock prod\n**prod is locked\\.**"]);
 });
 
-it("shows times in each reader's own time zone, also where they are many", () => {
-  const verdict = "degraded since 23:58 UTC: prod is locked since 2026-01-01 14:03 UTC";
-  const at = Date.parse("2026-01-01T14:03Z") / 1000;
+it("shows times in each reader's own time zone, also with seconds", () => {
+  const at = Date.parse("2026-01-01T19:20:38.900Z");
+  const verdict = compose`${asTime(at)}, ${asDateTime(at)}, ${asExactTime(at)}, ${asExactTime(at, { hasDate: false })}`;
   expect(texts({ ...cards.answer, verdict })).toEqual([
-    `## ✓ /lock prod\n**degraded since <t:-120:t>\\: prod is locked since <t:${at}:f>**`,
+    "## ✓ /lock prod\n**<t:1767295238:t>, <t:1767295238:f>, <t:1767295238:S>, <t:1767295238:T>**",
   ]);
-  const facts = Array.from({ length: 300 }, () => ["at", "14:03 UTC 14:04 UTC 14:05 UTC"] as const);
-  expect(texts({ ...cards.answer, facts }).join("").length).toBeLessThan(4000);
+});
+
+it("shows a string as it is, even if it reads like a time or a command", () => {
+  const verdict = "as of 2026-01-01 19:20:38 UTC, /unlock prod at 14:03 UTC";
+  expect(texts({ ...cards.answer, verdict }).map(read)).toEqual([`## ✓ /lock prod\n**${verdict}**`]);
+});
+
+it("stays within the limit however many spans a card has", () => {
+  const times = joinText(Array.from({ length: 30 }, () => asTime(8e12)));
+  const facts = Array.from({ length: 300 }, () => ["at", times] as const);
+  const shown = texts({ ...cards.answer, verdict: joinText(facts.map(() => times)), facts }).join("");
+  expect(shown.length).toBeLessThanOrEqual(3600);
+  expect(shown).not.toContain("UTC");
+});
+
+it("shows a command as code and a name in bold, and lets neither bring markup of its own", () => {
+  const show = (name: string, command: string) =>
+    texts({ ...cards.answer, verdict: "", nextStep: compose`For ${asName(name)}: ${asCommand(command)}` })[0];
+  expect(show("alice", "/node rejoin my-prod db2")).toBe(
+    "## ✓ /lock prod\nFor **alice**\\: `/node rejoin my-prod db2`",
+  );
+  expect(show("@here**", "/lock `<@1>\n# x")).toBe(
+    "## ✓ /lock prod\nFor **\\@here\\*\\***\\: /lock \\`\\<\\@1\\> \\# x",
+  );
 });
 
 it("shows each state in a colour of its own", () => {

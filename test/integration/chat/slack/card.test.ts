@@ -5,7 +5,9 @@ import { expect, it } from "vitest";
 import { slackMessage } from "#chat/slack/card.ts";
 import type { Card } from "#core/cards/card.ts";
 import { cards } from "#test/harness/chat/cards.ts";
-import { textsIn } from "./assertions.ts";
+import { faultsOf, textsIn } from "./assertions.ts";
+import { compose } from "#core/util/text.ts";
+import { asTime, asDateTime, asExactTime, asCommand, asName } from "#core/util/spans.ts";
 
 const { now } = cards;
 const message = (card: Card) => slackMessage(card, { now, revision: 3 });
@@ -120,9 +122,27 @@ it("renders a short answer as title and text only", () => {
   expect(blockLines(cards.answer)).toEqual(["header: ✓ /lock prod", "section: prod is locked."]);
 });
 
+it("shows a command as code, and a name in bold without mentioning anybody", () => {
+  const nextStep = compose`${asName("<@U1>")}: ${asCommand("/unlock prod")}`;
+  const elements = [
+    { type: "text", text: "<@U1>", style: { bold: true } },
+    { type: "text", text: ": " },
+    { type: "text", text: "/unlock prod", style: { code: true } },
+  ];
+  expect(message({ ...cards.answer, verdict: "", nextStep }).blocks[1]).toMatchObject({ elements: [{ elements }] });
+});
+
+it("names the language of a diff, so that Slack highlights it, and of no other text", () => {
+  const { blocks } = message({ ...cards.answer, verdict: "", diff: ["+ create web3"], text: "- output" });
+  const code = blocks.flatMap((block) => (block.type === "rich_text" ? block.elements : []));
+  expect(code.map((part) => "language" in part && part.language)).toEqual(["diff", false]);
+  expect(faultsOf(blocks)).toEqual([]);
+});
+
 it("shows times in each reader's own time zone", () => {
-  const verdict = "degraded since 23:58 UTC: db2 is off";
-  const facts = [["locked", "since 2026-01-01 14:03 UTC, not 25:00 UTC"]] as const;
+  const at = Date.parse("2026-01-01T19:20:38.900Z");
+  const verdict = compose`degraded since ${asTime(-120_000)}: db2 is off`;
+  const facts = [["locked", compose`since ${asDateTime(at)}, data of ${asExactTime(at)}, not 14:03 UTC`]] as const;
   expect(message({ ...cards.answer, verdict, facts }).blocks.slice(1)).toMatchObject([
     {
       elements: [
@@ -141,8 +161,10 @@ it("shows times in each reader's own time zone", () => {
           elements: [
             { text: "locked:" },
             { text: " since " },
-            { timestamp: Date.parse("2026-01-01T14:03Z") / 1000, format: "{date_short_pretty} {time}" },
-            { text: ", not 25:00 UTC" },
+            { timestamp: 1767295238, format: "{date_short_pretty} {time}" },
+            { text: ", data of " },
+            { timestamp: 1767295238, format: "{date_short_pretty} {time_secs}", fallback: "2026-01-01 19:20:38 UTC" },
+            { type: "text", text: ", not 14:03 UTC" },
           ],
         },
       ],

@@ -8,6 +8,8 @@ import { hostileCard } from "#test/harness/chat/hostile-cards.ts";
 import { browserPath } from "#test/harness/chat/screenshots.ts";
 import { openWebHarness, type WebHarness } from "#test/harness/web/harness.ts";
 import { buildByKeyboard, visitPages, openBrowsing, tabTo, type Browsing } from "#test/harness/web/walkthrough.ts";
+import { compose } from "#core/util/text.ts";
+import { asTime, asDateTime, asExactTime } from "#core/util/spans.ts";
 
 const why = browserPath === undefined ? ": there is no Chromium on this machine" : "";
 
@@ -154,15 +156,22 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
 
   it("shows times in the reader's own time zone, and a notice as no question", async () => {
     const page = await browsing.open(await harness.linkFor("U0BOB"), { timezoneId: "Asia/Kolkata" });
+    const at = Date.parse("2026-01-01T19:20:38Z");
+    const text = compose`since ${asTime(at)}, locked ${asDateTime(at)}, data of ${asExactTime(at)}, not 14:05 UTC`;
     const found = await page.evaluate<string[]>(`(async () => {
-      const { localizeTimes } = await import("/assets/page/time.ts");
+      const { renderText } = await import("/assets/page/text.ts");
       const { stateMark } = await import("/assets/page/card-view.ts");
       const { render } = await import("/assets/lit-html/lit-html.js");
       const root = document.createElement("div");
       render(stateMark("asking", false), root);
-      return [localizeTimes("degraded since 14:05 UTC, locked since 2026-01-01 23:03 UTC, not 25:00 UTC"), root.textContent];
+      const line = document.createElement("div");
+      render(renderText(${JSON.stringify(text)}), line);
+      return [line.textContent, root.textContent];
     })()`);
-    expect(found).toEqual(["degraded since 19:35, locked since 2026-01-02 04:33, not 25:00 UTC", "!needs attention"]);
+    expect(found).toEqual([
+      "since 00:50, locked 2026-01-02 00:50, data of 2026-01-02 00:50:38, not 14:05 UTC",
+      "!needs attention",
+    ]);
     await page.context().close();
   });
 

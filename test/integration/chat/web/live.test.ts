@@ -4,6 +4,7 @@ import { consoleCaller } from "#core/command/caller.ts";
 import type { ActionResult, AuditRows, RunSummary, PageState, Problem } from "#core/command/web-protocol.ts";
 import { openWebHarness, type WebHarness } from "#test/harness/web/harness.ts";
 import { Visitor, type Answer } from "#test/harness/web/client.ts";
+import { plainText } from "#core/util/text.ts";
 
 let harness: WebHarness;
 beforeAll(async () => {
@@ -59,7 +60,9 @@ it("does not count one person's approvals from console and web page twice", { ti
   const run = await startAndWait(alice, "/cluster destroy demo");
   expect(await press(alice, run, "Approve", { typed: "dem" })).toMatchObject({ status: 400 });
   expect(await press(alice, run, "Approve", { typed: "demo" })).toMatchObject({ status: 200 });
-  const state = await bob.until(({ runs }) => runs.some(({ card }) => card.question?.text.includes("alice") === true));
+  const state = await bob.until(({ runs }) =>
+    runs.some(({ card }) => plainText(card.question?.text ?? "").includes("alice")),
+  );
   const [asking] = state.runs;
   if (asking === undefined) throw new Error("the run asks for no approval");
   expect(await press(alice, asking, "Approve", { typed: "demo" })).toMatchObject({ status: 400 });

@@ -6,6 +6,7 @@ import type { ActionResult, PageState } from "#core/command/web-protocol.ts";
 import { isFinished } from "#core/run/run-events.ts";
 import { openAgencyHarness, type AgencyHarness } from "#test/harness/web/agency.ts";
 import { Visitor } from "#test/harness/web/client.ts";
+import { plainText } from "#core/util/text.ts";
 
 /** The names, domains and people of the other sites, and the reason of a lock. */
 const foreign = /.{0,120}(zebra|stripes|quokka|island|erin\b|new disk).{0,120}/gi;
@@ -130,7 +131,10 @@ test("a customer follows and approves a deploy, which does not say why the clust
   const alice = webCaller("alice");
   await agency.bot.api.submit("/lock demo new disk for zebra", alice);
   const runId = await pressSiteButton(bob, "site deploy");
-  const locked = await bob.until(({ run }) => run?.card.verdict.includes("in the queue") === true, `run=${runId}`);
+  const locked = await bob.until(
+    ({ run }) => plainText(run?.card.verdict ?? "").includes("in the queue"),
+    `run=${runId}`,
+  );
   expect(locked.run?.card.verdict).toContain("until an operator unlocks the cluster");
   expect(findForeign([locked, await readHome("U0BOB")])).toEqual([]);
   await agency.bot.api.submit("/unlock demo", alice);

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { describeImpact, describeLosses } from "#core/cards/impact.ts";
 import type { Loss } from "#core/run/loss.ts";
+import { plainText } from "#core/util/text.ts";
 
 const since = Date.parse("2026-12-21T17:00:42Z");
 const site = "shop";
@@ -40,7 +41,7 @@ test.each<[string, Loss[]]>([
     ],
   ],
 ])("%s", (text, losses) => {
-  expect(describeLosses(losses)).toBe(text);
+  expect(plainText(describeLosses(losses))).toBe(text);
 });
 
 test("only an empty list of losses promises that nothing is lost, and never at the risk of data loss", () => {

@@ -8,6 +8,9 @@ import { cardLines } from "#render/terminal.ts";
 import { cardHeadline, checklistItems } from "#render/message/checklist.ts";
 import { messagesForEvent } from "#engine/outbox/run-messages.ts";
 import { warnIf } from "#core/cards/result-state.ts";
+import { toPlain } from "#core/util/text.ts";
+
+const plainCard = (...given: Parameters<typeof runCard>) => toPlain(runCard(...given));
 
 /** The run after these facts, one second apart. */
 function after(...facts: RunEventBody[]): RunView {
@@ -56,7 +59,7 @@ const at = (second: number) => Date.parse("2026-11-25T12:00:00Z") + second * 100
 
 it("a finished change has a timeline of its steps, which is not on its card", () => {
   const view = after(...work, end("a", 1), finished("done"));
-  expect(runCard(view).picture).toBeNull();
+  expect(plainCard(view).picture).toBeNull();
   expect(pictureOf(view)).toEqual({
     kind: "timeline",
     title: "/cluster build demo",
@@ -91,7 +94,7 @@ it("shows the picture of the result instead of the timeline", () => {
     changed: 0,
     seconds: 1,
   });
-  expect(runCard(view).picture).toEqual(drawing);
+  expect(plainCard(view).picture).toEqual(drawing);
 });
 
 const failure = {
@@ -149,7 +152,11 @@ it.each([
     "It starts after /unlock demo.",
   ],
 ])("%s says its result, and what is needed from whom", (_, events, verdict, nextStep) => {
-  expect(runCard(after(queued, started, ...events))).toMatchObject({ title: "/cluster build demo", verdict, nextStep });
+  expect(plainCard(after(queued, started, ...events))).toMatchObject({
+    title: "/cluster build demo",
+    verdict,
+    nextStep,
+  });
 });
 
 it("says what failed, where, and the state once", () => {
@@ -164,7 +171,7 @@ it("says what failed, where, and the state once", () => {
     ],
     finish({ outcome: "failed", failure: ended }),
   );
-  const card = runCard(view);
+  const card = plainCard(view);
   expect(card).toMatchObject({ title: "/node replace demo db1", text: "[ERROR] Unknown option" });
   expect(card.facts).toContainEqual(["state", "Nothing else changed."]);
   expect(card.checklist.map(({ sentence }) => sentence)).toEqual(["", "", "db2: mariadb did not start."]);
@@ -176,7 +183,7 @@ it("says who must approve before it explains the plan", () => {
   const need = { people: 1, who: ["bob"], typed: null, code: false, alone: false, self: false, breakGlass: false };
   const approval = { ...{ id: "a", plan, question: null, need, hash: "", risk: "outage" }, requester: "alice" };
   const requested = { kind: "approval.requested", approval: { ...approval, expiresAt: "2026-11-25T12:15:00Z" } };
-  const { question } = runCard(after(queued, started, requested as unknown as RunEventBody));
+  const { question } = plainCard(after(queued, started, requested as unknown as RunEventBody));
   expect(question?.text).toBe(
     "Rebuilds web2 of demo. Needs approval from bob (not the requester). Its name stays. Expires at 12:15 UTC.",
   );
@@ -197,21 +204,21 @@ it.each([
   const need = { people: 1, who: ["bob"], typed: null, code: false, alone: false, self: false, breakGlass: false };
   const approval = { ...{ id: "a", plan, question: null, need, hash: "", risk: "outage" }, requester: "alice" };
   const requested = { kind: "approval.requested", approval: { ...approval, expiresAt: "2026-11-25T12:15:00Z" } };
-  const { actions } = runCard(after(queued, started, requested as unknown as RunEventBody));
+  const { actions } = plainCard(after(queued, started, requested as unknown as RunEventBody));
   expect(actions[0]).toMatchObject({ label: "Approve", style });
 });
 
 it("expects the end of a run from its usual duration, without the wait for an approval", () => {
   const usual = { ...queued, usual: { run: 60, steps: {} } };
-  expect(runCard(after(usual, ...work.slice(1))).expectedEndAt).toBe(at(4 + 60));
-  expect(runCard(after(...work)).expectedEndAt).toBeNull();
+  expect(plainCard(after(usual, ...work.slice(1))).expectedEndAt).toBe(at(4 + 60));
+  expect(plainCard(after(...work)).expectedEndAt).toBeNull();
 });
 
 it("shows a short result, whose details are a click away", () => {
   const table = { columns: ["node", "Linode", "Pacemaker"], rows: [["lb1", "running", "online"]] };
   const brief = { verdict: "demo is healthy", table: { columns: ["node", "state"], rows: [["lb1", "active"]] } };
   const view = after(queued, started, finish({ result: { ok: true, verdict: "consistent", table, brief } }));
-  expect(runCard(view)).toMatchObject({ ...brief, actions: [{ label: "Show details" }] });
+  expect(plainCard(view)).toMatchObject({ ...brief, actions: [{ label: "Show details" }] });
   expect(runDetails(view)).toMatchObject({ verdict: "/cluster build demo: consistent", table });
 });
 
@@ -235,7 +242,7 @@ it("has the warnings of a plan first, and its explanation in the thread and the 
     kind: "approval.requested",
     approval: { ...approval, expiresAt: "2026-11-25T12:15:00Z" },
   } as unknown as RunEventBody;
-  const card = runCard(after(queued, started, event));
+  const card = plainCard(after(queued, started, event));
   expect(card.question?.fields[0]).toEqual(["Careful", "It is final."]);
   expect(card.actions.map(({ label }) => label)).toContain("Show full plan");
   expect(JSON.stringify(slackMessage(card, { now: at(3), revision: 1 }))).not.toContain("Its name stays.");
@@ -250,7 +257,7 @@ it("has the warnings of a plan first, and its explanation in the thread and the 
 it("bad news has a warning sign and no all-clear, although the result is ok; its prose is in no code block", () => {
   const brief = { verdict: "shop needed 115 %", facts: [["Transfer", "9 GB"]] } as const;
   const result = warnIf(true, { ok: true, verdict: brief.verdict, text: "Transfer: 9 GB.", brief });
-  const card = runCard(after(...work, end("a", 1), finish({ result })));
+  const card = plainCard(after(...work, end("a", 1), finish({ result })));
   expect(checklistItems(card)).toEqual([]);
   expect(cardHeadline(card, 80)).toBe("⚠️ /cluster build demo");
   expect([card.nextStep, card.text, card.facts[0]]).toEqual([null, null, brief.facts[0]]);
@@ -258,6 +265,6 @@ it("bad news has a warning sign and no all-clear, although the result is ok; its
 
 it("a long command has a short title, and its options among the facts", () => {
   const commandLine = "/firewall block demo 203.0.113.7 2h password guessing";
-  const { title, facts } = runCard({ ...after(queued), playbook: "firewall block", commandLine });
+  const { title, facts } = plainCard({ ...after(queued), playbook: "firewall block", commandLine });
   expect([title, new Map(facts).get("command")]).toEqual(["/firewall block demo", commandLine]);
 });

@@ -3,6 +3,7 @@ import { testPlan } from "#test/harness/engine.ts";
 import { createQuestion } from "#core/cards/run-question.ts";
 import { requirementFor } from "#core/run/approval-requirement.ts";
 import type { ApprovalView } from "#core/run/approval.ts";
+import { plainText } from "#core/util/text.ts";
 
 function readNotes(reason: string): string {
   const asked = { cluster: "demo", requester: "alice", isUnnamed: false, who: ["alice"] };
@@ -15,7 +16,7 @@ function readNotes(reason: string): string {
     votes: [],
     drift: [],
   } as unknown as ApprovalView;
-  return createQuestion(approval).notes;
+  return plainText(createQuestion(approval).notes);
 }
 
 test.each([

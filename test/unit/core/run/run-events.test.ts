@@ -4,6 +4,7 @@ import { isFinished, applyRunEvent, type RunEvent, type RunEventBody, type RunVi
 import { describeQueuePosition } from "#core/cards/run-queue-position.ts";
 import { planHash, type Plan } from "#core/run/plan.ts";
 import { runCard } from "#core/cards/run-card.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const queued: RunEventBody = {
   kind: "run.queued",
@@ -97,7 +98,7 @@ test("shows the queue position until the run starts, and who cancelled it until 
   });
   const waiting = view(queued, waits(3), waits(2));
   expect(waiting).toMatchObject({ state: "queued", waits: { position: 2 }, resumes: null });
-  expect(runCard(waiting)).toMatchObject({
+  expect(toPlain(runCard(waiting))).toMatchObject({
     state: "waiting",
     verdict: "2nd in the queue, after /cluster build demo, started by bob at 14:03 UTC",
   });
@@ -108,7 +109,7 @@ test("shows the queue position until the run starts, and who cancelled it until 
     { kind: "run.stopping", actor: "bob" },
   );
   expect(running).toMatchObject({ state: "running", waits: null, stoppedBy: "bob" });
-  expect(runCard(running).verdict).toBe("Cancelled by bob; stops after the current change.");
+  expect(toPlain(runCard(running)).verdict).toBe("Cancelled by bob; stops after the current change.");
 });
 
 test.each([
@@ -118,7 +119,7 @@ test.each([
   [102, "about 102nd in the queue"],
 ])("position %d is shown as: %s", (position, text) => {
   const lock = { cluster: null, actor: "bob", reason: "new\ndisk", since: "2026-01-01T14:03:00Z" };
-  expect(describeQueuePosition({ position, behind: { kind: "lock", ...lock } })).toBe(
+  expect(toPlain(describeQueuePosition({ position, behind: { kind: "lock", ...lock } }))).toBe(
     `${text}. All clusters are frozen by bob since 2026-01-01 14:03 UTC: new disk`,
   );
 });

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { moveRole, roleItem } from "#playbooks/steps/pair/move-role.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { toPlain } from "#core/util/text.ts";
 import type { Run } from "#core/run/playbook.ts";
 import type { FailedAction, PairStatus } from "#cluster/pair/ops/facts/pacemaker-status.ts";
 import type { Target } from "#core/cluster/target.ts";
@@ -45,13 +46,13 @@ async function move({ holders, failures = [], refusal }: Pair) {
   const run: unknown = {
     services: { connect: () => target, clock },
     step: async (_name: unknown, work: Parameters<Run["step"]>[1]) => {
-      told.sentence = (
+      told.sentence = toPlain(
         await work({
           services: { connect: () => target, clock } as never,
           signal,
           shutdownSignal: signal,
           report: () => undefined,
-        })
+        }),
       ).sentence;
     },
   };

@@ -6,6 +6,7 @@ import {
   startOutageProbes,
 } from "#playbooks/steps/measure-outage.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { plainText } from "#core/util/text.ts";
 import { withFencingToken } from "#core/run/fencing-token.ts";
 import { runInParallel, type Run } from "#core/run/playbook.ts";
 import type { Services } from "#core/run/services.ts";
@@ -37,7 +38,7 @@ function aRun() {
     services,
     async step(_name, work) {
       const { sentence, value } = await work({ services, signal, shutdownSignal: signal, report: () => undefined });
-      sentences.push(sentence);
+      sentences.push(plainText(sentence));
       return value as never;
     },
     ask: () => Promise.reject(new Error("nobody is asked")),
