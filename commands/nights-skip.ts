@@ -1,5 +1,6 @@
-import { formatDateTime } from "#core/util/format.ts";
 import { findEndOfHours } from "#core/util/hours.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { loadBlueprint } from "#playbooks/steps/load-cluster.ts";
 import { nightHoursOf, nightLog, nightSkip } from "#features/nights/records.ts";
 import { ClusterName } from "#core/cluster/blueprint.ts";
@@ -29,7 +30,7 @@ export default command({
     await nightSkip.write(snapshots, cluster, { until, by: context.actor });
     return respond({
       ok: true,
-      verdict: `Nonet starts nothing by itself on ${cluster} until ${formatDateTime(until)}; your commands still work`,
+      verdict: compose`Nonet starts nothing by itself on ${cluster} until ${asDateTime(until)}; your commands still work`,
     });
   },
 });

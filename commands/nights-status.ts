@@ -1,4 +1,6 @@
 import { formatDateTime, joinWithAnd } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { loadBlueprint } from "#playbooks/steps/load-cluster.ts";
 import {
   type NightLog,
@@ -48,8 +50,8 @@ export default command({
     const { hours, may } = state.settings;
     const period = `From ${hours.from} to ${hours.to} (${hours.timezone})`;
     const actions = joinWithAnd(may) || "do nothing";
-    const approval = `${state.permit.by} allowed it on ${formatDateTime(state.permit.at)}`;
-    const verdict = `${period}, Nonet may ${actions} on ${cluster}; ${approval}`;
+    const approval = compose`${state.permit.by} allowed it on ${asDateTime(state.permit.at)}`;
+    const verdict = compose`${period}, Nonet may ${actions} on ${cluster}; ${approval}`;
     return respond({ ok: true, verdict, ...details, data: { allowed: true } });
   },
 });

@@ -25,7 +25,7 @@ export default command({
     const mutes = await notices.mutes(cluster ?? null);
     const text = [
       ...taken.map((notice) => describeTaken(notice, now)),
-      ...mutes.map((mute) => describeMute(mute, now)),
+      ...mutes.map((mute) => plainText(describeMute(mute, now))),
     ].join("\n");
     const count = open.length === 0 ? "No unacknowledged notices" : pluralize(open.length, "unacknowledged notice");
     const rows = open.map((notice) => row(notice, now, all.indexOf(notice) + 1));

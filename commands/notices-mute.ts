@@ -5,6 +5,7 @@ import { respond, command } from "#core/command/command.ts";
 import { freeText } from "#core/command/option.ts";
 import { isMuted } from "#core/monitoring/monitoring.ts";
 import { describeMute, KeyWords, MuteDuration } from "./shared/mutes.ts";
+import { compose } from "#core/util/text.ts";
 
 export default command({
   name: "notices mute",
@@ -18,7 +19,7 @@ export default command({
     const { open = [] } = (await context.services.monitor.round(cluster)) ?? {};
     const muted = open.filter(({ key, told }) => !told && isMuted([mute], key));
     const text = muted.map(({ title }) => `muted now: ${title}`).join("\n");
-    const verdict = `${describeMute(mute, context.services.clock.now())}. Problems that remain are reported then.`;
+    const verdict = compose`${describeMute(mute, context.services.clock.now())}. Problems that remain are reported then.`;
     return respond({ ok: true, verdict, ...(text === "" ? {} : { text }) });
   },
 });

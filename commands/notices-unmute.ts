@@ -2,6 +2,7 @@ import { z } from "zod";
 import { ClusterName } from "#core/cluster/cluster.ts";
 import { respond, command } from "#core/command/command.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { compose } from "#core/util/text.ts";
 import { describeMute, KeyWords } from "./shared/mutes.ts";
 
 export default command({
@@ -20,6 +21,6 @@ export default command({
       });
     }
     const now = context.services.clock.now();
-    return respond({ ok: true, verdict: `Removed: ${describeMute(lifted, now)}. Problems are reported again.` });
+    return respond({ ok: true, verdict: compose`Removed: ${describeMute(lifted, now)}. Problems are reported again.` });
   },
 });

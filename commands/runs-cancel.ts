@@ -3,6 +3,7 @@ import { respond, command } from "#core/command/command.ts";
 import { isListNumber } from "#core/command/listed.ts";
 import { RunId } from "#core/command/option.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { compose } from "#core/util/text.ts";
 import { isFinished } from "#core/run/run-events.ts";
 import { shortId, describeNextSteps, nameRunState } from "#core/cards/run-summary.ts";
 import { commandLineOf } from "#core/cards/run-queue-position.ts";
@@ -33,7 +34,7 @@ export default command({
     if (timing === "at once") return respond({ ok: true, verdict: `Cancelled ${title}, started by ${run.actor}.` });
     return respond({
       ok: true,
-      verdict: `${title} stops after the current change; its card then shows what was changed. ${describeNextSteps(run)}`,
+      verdict: compose`${title} stops after the current change; its card then shows what was changed. ${describeNextSteps(run)}`,
       data: { run: run.id },
     });
   },

@@ -2,14 +2,14 @@ import { z } from "zod";
 import { ClusterName } from "#core/cluster/cluster.ts";
 import { respond, command, type CommandContext } from "#core/command/command.ts";
 import { SinceText } from "#core/command/since.ts";
-import { formatStartTime } from "#core/command/start-time.ts";
+import { asStartTime } from "#core/command/start-time.ts";
 import type { Result } from "#core/run/playbook.ts";
 import { describeRequester, isFinished, type RunView } from "#core/run/run-events.ts";
 import { nameRunState, shortId } from "#core/cards/run-summary.ts";
 import { commandLineOf, formatFullCommand } from "#core/cards/run-queue-position.ts";
 import { runCard } from "#core/cards/run-card.ts";
 import { formatAgo, pluralize } from "#core/util/format.ts";
-import { toPlain } from "#core/util/text.ts";
+import { compose, toPlain } from "#core/util/text.ts";
 import { selectColumns, type Table } from "#core/cards/table.ts";
 
 export default command({
@@ -47,7 +47,7 @@ async function listChanges(context: CommandContext, cluster: string | null, time
   const table = toTable(runs.map((run) => toRow(run, formatFullCommand(run), now, all.runs)));
   return {
     ok: true,
-    verdict: `${count}${cluster === null ? "" : ` of ${cluster}`} since ${formatStartTime(since)}${unlisted(more)}.`,
+    verdict: compose`${count}${cluster === null ? "" : ` of ${cluster}`} since ${asStartTime(since)}${unlisted(more)}.`,
     table: { ...table, card: selectColumns(table, ["command", "by", "since", "state", "run"]) },
     data: { runs: runs.map(toJson), since: new Date(since.at).toISOString(), more },
   };

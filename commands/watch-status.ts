@@ -3,6 +3,7 @@ import { ClusterName } from "#core/cluster/cluster.ts";
 import { respond, command } from "#core/command/command.ts";
 import type { CheckRound } from "#core/monitoring/monitoring.ts";
 import { formatAgo, joinWithAnd, pluralize, formatDuration, formatUtcTime } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import { describeClosedChannel, noticeToJson } from "#core/monitoring/notice.ts";
 import { describeMute } from "./shared/mutes.ts";
 
@@ -29,7 +30,7 @@ export default command({
       ...closed.map((notice) => describeClosedChannel(notice, now)),
       ...unreached,
       ...rounds.flatMap((round) => detailsOf(round, now)),
-      ...mutes.map((mute) => describeMute(mute, now)),
+      ...mutes.map((mute) => plainText(describeMute(mute, now))),
     ].join("\n");
     return respond({
       ok: open.length === 0 && closed.length === 0,

@@ -7,7 +7,7 @@ import { describeLock, commandLineOf } from "#core/cards/run-queue-position.ts";
 import { bookedRunToJson, describeBookedRun } from "#core/run/booked-runs.ts";
 import type { Services } from "#core/run/services.ts";
 import { pluralize } from "#core/util/format.ts";
-import { compose } from "#core/util/text.ts";
+import { compose, plainText } from "#core/util/text.ts";
 import { describeReturn, listBookedReturns } from "#features/nights/temporary-servers.ts";
 
 const unlockCommand = (cluster: string | null): string => (cluster === null ? "/unfreeze" : `/unlock ${cluster}`);
@@ -79,7 +79,7 @@ async function describeDelayedReturns(services: Services, cluster: string | null
   const names = cluster === null ? await services.clusters.list() : [cluster];
   const lines = names.map(async (name) =>
     (await listBookedReturns(services, name)).map(
-      (booked) => `Waits while ${name} is locked: ${describeReturn(booked)}.`,
+      (booked) => `Waits while ${name} is locked: ${plainText(describeReturn(booked))}.`,
     ),
   );
   return (await Promise.all(lines)).flat();

@@ -1,7 +1,9 @@
 import { z } from "zod";
 import { Duration } from "#core/util/duration.ts";
 import { longestMuteMs, type Mute } from "#core/monitoring/monitoring.ts";
-import { formatDuration, formatUtcTime } from "#core/util/format.ts";
+import { formatDuration } from "#core/util/format.ts";
+import { compose, type Text } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 
 /** How long a mute lasts, in milliseconds. */
 export const MuteDuration = Duration.refine(
@@ -22,7 +24,7 @@ export const KeyWords = z
   .meta({ examples: ["all"] });
 
 /** `prod is muted until 16:03 UTC (for 2 h) by alice: new disk`. */
-export function describeMute({ cluster, about, until, actor, reason }: Mute, now: number): string {
+export function describeMute({ cluster, about, until, actor, reason }: Mute, now: number): Text {
   const what = about === null ? `${cluster} is muted` : `“${about}” of ${cluster} is muted`;
-  return `${what} until ${formatUtcTime(until)} (for ${formatDuration(Math.max(0, until - now))}) by ${actor}: ${reason.replaceAll(/\s+/g, " ")}`;
+  return compose`${what} until ${asTime(until)} (for ${formatDuration(Math.max(0, until - now))}) by ${actor}: ${reason.replaceAll(/\s+/g, " ")}`;
 }

@@ -1,6 +1,8 @@
 import { z } from "zod";
 import { settledBackupsSnapshot } from "#features/backups/cleaning-record.ts";
 import { formatDateTime, pluralize } from "#core/util/format.ts";
+import { compose, joinText } from "#core/util/text.ts";
+import { asDateTime, asCommand } from "#core/util/spans.ts";
 import { playbook } from "#core/run/playbook.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { findFirstDeletion, undeleteObjects } from "./steps/undelete-objects.ts";
@@ -20,10 +22,11 @@ export const backupUndelete = playbook({
 
     const change = { field: "state", have: "as it is", want: `as before ${formatDateTime(since)}` };
     return {
-      summary:
-        `Recovers all backups of ${cluster} that were deleted or replaced since ${formatDateTime(since)}. ` +
-        "Whoever did it has the key of a node: " +
-        `first find out how, and run /cluster rekey ${cluster}, or it happens again.`,
+      summary: joinText([
+        compose`Recovers all backups of ${cluster} that were deleted or replaced since ${asDateTime(since)}.`,
+        "Whoever did it has the key of a node:",
+        compose`first find out how, and run ${asCommand(`/cluster rekey ${cluster}`)}, or it happens again.`,
+      ]),
       changes: ["databases", "files"].map((key) => ({ node: cluster, operation: "backups", key, changes: [change] })),
     };
   },

@@ -5,7 +5,8 @@ import type { Drain } from "#core/cluster/temporary-rules.ts";
 import { freeText } from "#core/command/option.ts";
 import { playbook } from "#core/run/playbook.ts";
 import { OpsError } from "#core/util/errors.ts";
-import { formatDateTime } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
@@ -56,7 +57,7 @@ export const firewallBlock = playbook({
     const lacking = await applyRules(run, cluster, block(network, order));
     const undo = { command: `/firewall unblock ${input.cluster} ${network}`, label: "Unblock" };
     return reportRules(cluster, {
-      done: `${network} is blocked until ${formatDateTime(order.until ?? 0)}`,
+      done: compose`${network} is blocked until ${asDateTime(order.until ?? 0)}`,
       lacking,
       undo,
     });

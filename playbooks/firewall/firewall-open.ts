@@ -8,7 +8,8 @@ import type { Drain } from "#core/cluster/temporary-rules.ts";
 import { freeText } from "#core/command/option.ts";
 import { playbook } from "#core/run/playbook.ts";
 import type { Opening } from "#core/settings/firewall.ts";
-import { formatDateTime } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences, listSentences } from "../steps/join-text.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
@@ -68,7 +69,7 @@ export const firewallOpen = playbook({
     const order = await startOrder(run, input);
     const lacking = await applyRules(run, cluster, open(toOpening(input), order));
     const undo = { command: `/firewall close ${input.cluster} ${input.port} ${input.role}`, label: "Close it" };
-    const done = `Opened ${describeOpening(input)} until ${formatDateTime(order.until ?? 0)}`;
+    const done = compose`Opened ${describeOpening(input)} until ${asDateTime(order.until ?? 0)}`;
     const overlaps = findBlockedSources(cluster, toOpening(input), order.since);
     return reportRules(cluster, { done, lacking, overlaps, undo });
   },

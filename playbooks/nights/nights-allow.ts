@@ -1,11 +1,11 @@
-import { formatDateTime } from "#core/util/format.ts";
-import { z } from "zod";
 import { loadCluster, adminOf, loadBlueprint } from "../steps/load-cluster.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { playbook } from "#core/run/playbook.ts";
 import { permitDays, hashLimits, nightPermit, nightSkip } from "#features/nights/records.ts";
 import { dayMs } from "#core/util/time-units.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { compose, Text } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import type { Blueprint } from "#core/cluster/blueprint.ts";
 
 /**
@@ -66,16 +66,16 @@ export const nightsAllow = playbook({
   },
   async run(run, { cluster: name }) {
     const { snapshots, clock } = run.services;
-    const step = { name: "allow", title: "Save the permission", value: z.string() };
+    const step = { name: "allow", title: "Save the permission", value: Text };
     const until = await run.step(step, async (context) => {
       const at = clock.now();
       const limits = hashLimits(await loadBlueprint(context, name));
       await nightPermit.write(snapshots, name, { at, by: run.actor, runId: run.id, limits });
       await nightSkip.write(snapshots, name, null);
 
-      const expiry = formatDateTime(at + permitDays * dayMs);
-      return { sentence: `It ends on ${expiry}, or when the limits change.`, value: expiry, changed: 1 };
+      const expiry = asDateTime(at + permitDays * dayMs);
+      return { sentence: compose`It ends on ${expiry}, or when the limits change.`, value: expiry, changed: 1 };
     });
-    return { ok: true, verdict: `Nonet looks after ${name} at night until ${until}` };
+    return { ok: true, verdict: compose`Nonet looks after ${name} at night until ${until}` };
   },
 });

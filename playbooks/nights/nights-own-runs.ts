@@ -9,9 +9,10 @@ import { joinSentences } from "../steps/join-text.ts";
 import { proveTask } from "./steps/prove-task.ts";
 import { formatPrice } from "#core/cards/plan-lines.ts";
 import { loadBlueprint, loadCluster, loadNode } from "../steps/load-cluster.ts";
-import { nameSome, endSentence, formatDateTime, joinWithAnd } from "#core/util/format.ts";
+import { nameSome, endSentence, joinWithAnd } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
-import { compose } from "#core/util/text.ts";
+import { compose, type Text } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { findConsent, type Consent } from "#features/nights/consent.ts";
 import { unattendedActor, permitCheck } from "#features/nights/records.ts";
 import { forgetBookings } from "#features/nights/temporary-servers.ts";
@@ -119,9 +120,9 @@ async function proveAgain(
   return { sentence: joinSentences(consent, ...proof.evidence), value: null };
 }
 
-function describeConsent({ by, at }: Consent, approvers: readonly string[]): string {
-  const allowed = `Allowed by ${by} on ${formatDateTime(at)}`;
-  return approvers.length === 0 ? `${allowed}.` : `${allowed}, ${joinWithAnd(approvers)} agreed.`;
+function describeConsent({ by, at }: Consent, approvers: readonly string[]): Text {
+  const allowed = compose`Allowed by ${by} on ${asDateTime(at)}`;
+  return approvers.length === 0 ? compose`${allowed}.` : compose`${allowed}, ${joinWithAnd(approvers)} agreed.`;
 }
 
 /** Nobody is there to answer, so the run ends where it would ask, and deletes nothing. */

@@ -10,6 +10,7 @@ import type { SuggestedCommand } from "#core/command/action.ts";
 import { NodeName } from "#core/command/option.ts";
 import { playbook, type PlanContext } from "#core/run/playbook.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { compose } from "#core/util/text.ts";
 import { isActive } from "../steps/pair/active-nodes.ts";
 import { inspectAfter, inspectBefore } from "../steps/inspection/compare-inspections.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
@@ -47,7 +48,7 @@ export const nodeRejoin = playbook({
     const { cluster, node } = await loadNode(context.services, input);
     const comeback = await planReturn(context, cluster, node);
     if (comeback !== null) {
-      const summary = `${comeback.summary} ${nextSteps[node.role]}`;
+      const summary = compose`${comeback.summary} ${nextSteps[node.role]}`;
       return { ...comeback, ...(await describeOutage(context, cluster)), summary };
     }
     const { findings, next } = await findNodeProblems(context, cluster, node);

@@ -27,6 +27,7 @@ import { addOutage } from "../steps/rollout/assess-rollout.ts";
 import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { withPeerSystem } from "./steps/upgrade-system.ts";
 import { OpsError } from "#core/util/errors.ts";
+import { compose } from "#core/util/text.ts";
 import { declareLostWrites } from "#cluster/pair/checks/sync/lost-writes.ts";
 import { listDiskLosses } from "../steps/machines/disk-losses.ts";
 import { noLoss, type DataLoss } from "#cluster/observation/data-loss.ts";
@@ -93,7 +94,7 @@ async function withNewSecrets(
   return {
     ...plan,
     summary: joinSentences(
-      `${summary} Afterwards the keys and passwords of all nodes are rotated.`,
+      compose`${summary} Afterwards the keys and passwords of all nodes are rotated.`,
       describeRekey(cluster),
       siteKeys.note,
     ),

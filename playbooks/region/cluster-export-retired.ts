@@ -1,8 +1,9 @@
 import { nodesWith, type Cluster } from "#core/cluster/cluster.ts";
 import { playbook, type HelpfulResult } from "#core/run/playbook.ts";
 import { joinWithAnd, pluralize } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
+import { asExactTime } from "#core/util/spans.ts";
 import { locateExport } from "#features/backups/ops/later-writes.ts";
-import { formatUnixSeconds } from "../backups/steps/format-time.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { adminOf, loadCluster } from "../steps/load-cluster.ts";
 import { exportGeneration, listRetiredMachines, type GenerationExport } from "./steps/export-generation.ts";
@@ -21,10 +22,10 @@ export const clusterExportRetired = playbook({
     const keeper = adminOf(await loadCluster(services, name));
     const origins = retired.map(
       ({ old, point }) =>
-        `${joinWithAnd(listDataLabels(old))} in ${old.blueprint.regions.cluster} wrote after ${formatUnixSeconds(Math.min(point.databases, point.files))}`,
+        compose`${joinWithAnd(listDataLabels(old))} in ${old.blueprint.regions.cluster} wrote after ${asExactTime(Math.min(point.databases, point.files) * 1000)}`,
     );
     return {
-      summary: `Saves on the live ${keeper.name} (${keeper.label}) what the retired machines ${joinWithAnd(origins)}: transactions as SQL, and changed files. Nothing is merged into the sites.`,
+      summary: compose`Saves on the live ${keeper.name} (${keeper.label}) what the retired machines ${joinWithAnd(origins)}: transactions as SQL, and changed files. Nothing is merged into the sites.`,
       explanation: ["Old database and storage nodes that have not heard of their retirement yet are retired first."],
       changes: retired.map(({ number }) => ({
         node: keeper.name,

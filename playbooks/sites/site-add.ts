@@ -6,6 +6,7 @@ import { valueIfKnown } from "#core/cluster/fact.ts";
 import { listSftpUsers } from "#core/settings/sftp-user.ts";
 import { toFailure } from "#core/util/errors.ts";
 import { joinWithAnd } from "#core/util/format.ts";
+import { compose, plainText } from "#core/util/text.ts";
 import type { HostedSite } from "#core/settings/hosted-site.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { playbook, type HelpfulResult, type Run } from "#core/run/playbook.ts";
@@ -196,13 +197,13 @@ async function serveFirstContent(
   if (ok) return source === wordpressUrl ? { ok, verdict: live } : { ok, verdict: live, text, next };
 
   if (source !== wordpressUrl || !(await isEmpty()))
-    return { ok, verdict: `${site.name} exists: ${verdict}`, text, next };
+    return { ok, verdict: compose`${site.name} exists: ${verdict}`, text, next };
 
   // Not a failure: people who move an existing site here upload their own files next.
   return {
     ok: true,
     verdict: `${site.name} is empty: ${name} serves ${domains} as soon as it has files`,
-    text: joinLines(describeUpload(cluster, site), `WordPress could not be installed. ${verdict}`, text),
+    text: joinLines(describeUpload(cluster, site), `WordPress could not be installed. ${plainText(verdict)}`, text),
     next: [{ command, label: "Retry installing WordPress" }],
   };
 }

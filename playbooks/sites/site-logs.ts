@@ -1,4 +1,3 @@
-import { formatUtcTime, formatDateTime } from "#core/util/format.ts";
 import { findHeavyClient, describeHeavyClient, listTrafficNotes } from "#features/hosting/traffic/checks/traffic.ts";
 import type { Traffic } from "#features/hosting/traffic/ops/facts/site-logs.ts";
 import { findChanges } from "./steps/traffic/find-changes.ts";
@@ -11,6 +10,8 @@ import { inspection, clusterInput } from "../steps/inspection/inspection.ts";
 import { ownZone } from "#core/util/moment.ts";
 import { badTime } from "#core/command/said-moment.ts";
 import { dayMs, hourMs } from "#core/util/time-units.ts";
+import { compose, plainText } from "#core/util/text.ts";
+import { asDateTime, asTime } from "#core/util/spans.ts";
 import { parseSince, SinceText } from "#core/command/since.ts";
 
 /** Retention of the logs on balancers. */
@@ -51,12 +52,14 @@ export const siteLogs = inspection({
     const site = findServedSite(cluster.blueprint, name);
     const to = context.services.clock.now();
     const from = findStart(since, to);
-    const formatTime = to - from < dayMs ? formatUtcTime : formatDateTime;
+    const showTime = to - from < dayMs ? asTime : asDateTime;
+    const formatTime = (at: number) => plainText(showTime(at));
+    const query = { context, cluster, site, from, formatTime, since: compose`since ${showTime(from)}` };
 
     const reading = readTraffic(context, cluster, site, { from, to }, "details");
     const [balancers, report, changes] = await Promise.all([
       reading,
-      logReports[kind]({ context, cluster, site, from, formatTime, traffic: reading.then(({ traffic }) => traffic) }),
+      logReports[kind]({ ...query, traffic: reading.then(({ traffic }) => traffic) }),
       findChanges(context, cluster, site, { from, to }),
     ]);
 

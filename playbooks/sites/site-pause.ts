@@ -19,7 +19,9 @@ import { SiteName } from "#core/settings/hosted-site.ts";
 import { ClusterName, type Blueprint } from "#core/cluster/blueprint.ts";
 import { z } from "zod";
 import { playbook, type Run } from "#core/run/playbook.ts";
-import { formatDateTime, formatDuration, joinWithAnd } from "#core/util/format.ts";
+import { formatDuration, joinWithAnd } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 
 /** Key of the link that bypasses the pause. */
 function createPass(run: Run): Promise<string> {
@@ -80,7 +82,7 @@ export const sitePause = playbook({
     const hasEnd = duration !== forever;
     const until = hasEnd ? await chooseExpiry(run, duration) : endlessUntil;
     const pass = await createPass(run);
-    const end = hasEnd ? `until ${formatDateTime(until * 1000)}` : "without an end";
+    const end = hasEnd ? compose`until ${asDateTime(until * 1000)}` : "without an end";
     const link = desiredItem(flagFile, { name: flagNames.pass(key, pass), content: "", until });
     const warning = await pauseSites(run, cluster, `Pause ${site}`, [[key, { until, reason }]], [link]);
     const jobs = !hasEnd && (await stopJobs(run, cluster, key));
@@ -90,7 +92,7 @@ export const sitePause = playbook({
     if (listClosedSites(cluster.blueprint).includes(key))
       return {
         ok: true,
-        verdict: `${site} is paused ${end}, and stays closed${hasEnd ? " after that" : ""}`,
+        verdict: compose`${site} is paused ${end}, and stays closed${hasEnd ? " after that" : ""}`,
         text: joinLines(jobs, "Only its private link leads in.", warning),
         next: [offerPrivateLink(name, site)],
         data,
@@ -99,7 +101,7 @@ export const sitePause = playbook({
     const address = `https://${findOwnDomain(served)}${passPath(pass)}`;
     return {
       ok: true,
-      verdict: `${site} is paused ${end}`,
+      verdict: compose`${site} is paused ${end}`,
       text: joinLines(jobs, `To see the site meanwhile, open ${address}`, warning),
       next: [{ command: `/site resume ${name} ${site}`, label: "End the pause", isOptional: true }],
       data: { ...data, address },

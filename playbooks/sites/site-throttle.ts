@@ -1,5 +1,4 @@
 import { ownSite } from "#core/run/site-scope.ts";
-import { formatDateTime } from "#core/util/format.ts";
 import { sha256 } from "#core/util/hash.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { activeFlags, flagNames, flagFile } from "#features/hosting/traffic/ops/flag-files.ts";
@@ -7,6 +6,8 @@ import { type DesiredItem, desiredItem } from "#core/cluster/operation.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { findServedSite } from "#core/settings/served-site.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { collectFromRole } from "./steps/traffic/collect-from-role.ts";
 import { readTraffic } from "./steps/traffic/read-traffic.ts";
 import { findHeavyClient, describeHeavyClient } from "#features/hosting/traffic/checks/traffic.ts";
@@ -88,7 +89,7 @@ async function throttleClient(run: Run, cluster: Cluster, { site, duration, code
 
   return {
     ok: true,
-    verdict: `It is slowed down until ${formatDateTime(until * 1000)}`,
+    verdict: compose`It is slowed down until ${asDateTime(until * 1000)}`,
     next: [{ command: `/site throttle ${cluster.blueprint.name} ${site} off`, label: "End it", isOptional: true }],
     ...(warning !== "" && { text: warning }),
   };

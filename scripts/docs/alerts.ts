@@ -6,6 +6,7 @@ import { start } from "#test/harness/alerts/stage.ts";
 import { openCardCamera } from "#test/harness/chat/card-camera.ts";
 import { noticeCard } from "#core/cards/notice-card.ts";
 import { openSqlite } from "#store/sql/sqlite.ts";
+import { toPlain } from "#core/util/text.ts";
 
 // `npm run docs:alerts -- FOLDER [KIND…]` saves every kind of alert and its all-clear, as both chats show them on a phone, and prints
 // what each picture should convey. The names of the files give nothing away.
@@ -23,7 +24,9 @@ try {
     const [number, open, over] = [String(index + 1).padStart(2, "0"), noticeCard(alert), noticeCard(allClear)];
     await camera.save(`${number}a`, open);
     await camera.save(`${number}b`, over);
-    console.log(`| ${[number, kind, alert.title, open.impact, open.actions[0]?.label, over.title].join(" | ")} |`);
+    console.log(
+      `| ${[number, kind, alert.title, toPlain(open.impact), open.actions[0]?.label, over.title].join(" | ")} |`,
+    );
   }
 } finally {
   await camera.close();

@@ -9,6 +9,7 @@ import { findNearest } from "#core/command/words.ts";
 import { clusterOptions, type Command } from "#core/command/command.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { joinWithAnd, joinWithOr, toSingleLine } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
 import { SiteName } from "#core/settings/hosted-site.ts";
 import { optionsOf } from "#core/command/option.ts";
 import type { Result } from "#core/run/playbook.ts";
@@ -189,7 +190,7 @@ async function askWhichNames(context: BotApiContext, typed: TypedCommand, unknow
       : await findUnknownName(context, typed, cluster, { ...options, [option]: cluster });
   if (second === undefined) return askWhich(command, unknown);
   const { verdict, ...result } = askWhich(command, second);
-  return { ...result, verdict: describeUnknown(command, unknown) + verdict };
+  return { ...result, verdict: compose`${describeUnknown(command, unknown)}${verdict}` };
 }
 
 /** Whoever types `staging` does not want to change `prod`. */

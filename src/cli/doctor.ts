@@ -11,6 +11,7 @@ import { suggestName } from "#core/command/words.ts";
 import type { Command } from "#core/command/command.ts";
 import { describeFailure, OpsError, toFailure, type Failure } from "#core/util/errors.ts";
 import { endSentence, joinWithAnd, pluralize, removeControls } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import { checkAccount } from "#playbooks/steps/machines/check-creation.ts";
 import { systems } from "#cluster/machine/desired/debian.ts";
 import { fencingAccess } from "#cluster/pair/desired/fencing.ts";
@@ -117,7 +118,7 @@ async function runChecks(
   const { databaseUrl } = config;
   for (const warning of config.warnings) console.log(`! ${warning}`);
   const { commands, extension, notices } = await openRegistry(config.extensions);
-  for (const { title, text } of notices) console.log(`! ${title}. ${text}`);
+  for (const { title, text } of notices) console.log(`! ${title}. ${plainText(text)}`);
   if (service !== null) await check("service", ({ signal }) => checkService(openHost(), signal));
   if (databaseUrl !== null) await check("store", () => describePostgres(databaseUrl));
   for (const { what, run } of chatChecks(config, separateFirstWords(commands, extension.commands))) {

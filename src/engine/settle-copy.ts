@@ -1,4 +1,7 @@
 import { formatDateTime } from "#core/util/format.ts";
+import { OpsError, toFailure } from "#core/util/errors.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { everywhere } from "#store/manual-locks.ts";
 import type { State } from "#store/state.ts";
 import { beginJournalTransaction } from "./journal/transaction.ts";
@@ -31,11 +34,13 @@ export async function settleCopy(
     await sql.run("delete from outbox where delivered_at is null and kind <> 'card'");
     const open = await sql.all("select id from runs where outcome is null order by created_at");
     for (const { id } of open) {
-      const failure = {
-        code: "bot_restored",
-        message: `The bot was restored from a copy of ${formatDateTime(Date.parse(madeAt))}, when this run was still unfinished.`,
-        state: "What it did after that is unknown.",
-      };
+      const failure = toFailure(
+        new OpsError({
+          code: "bot_restored",
+          message: compose`The bot was restored from a copy of ${asDateTime(Date.parse(madeAt))}, when this run was still unfinished.`,
+          state: "What it did after that is unknown.",
+        }),
+      );
       await finishRun(transaction, String(id), { outcome: "failed", result: null, failure }, undefined, now);
     }
     await sql.run("update runs set turn = turn + ? where turn = (select max(turn) from runs)", [skippedEpochs]);

@@ -9,7 +9,9 @@ import { writeCardParts } from "#core/monitoring/card-parts.ts";
 import type { IncidentCard } from "./incident-card.ts";
 import { describeVisitorImpact } from "./visitor-impact.ts";
 import type { NoticeResolution, NoticeInput, Severity } from "#core/monitoring/notice.ts";
-import { joinWithOr, formatDuration, formatUtcTime } from "#core/util/format.ts";
+import { joinWithOr, formatDuration } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import { describeHolder, movedTitle, type PlannedMove } from "#cluster/health/alerts/role-locations.ts";
 
 /** @param level what its sign shows */
@@ -29,7 +31,7 @@ export function alertNotice(cluster: string, card: IncidentCard, since: number, 
     facts: [
       ...facts,
       ...writeCardParts({ headline, visitors: impact, level, diff: diff.join("\n") }),
-      ["since", formatUtcTime(since)],
+      ["since", asTime(since)],
     ],
     next: [...(next ? [next] : []), ...more, mute],
   };
@@ -77,7 +79,7 @@ export function incidentResolution(
   const cause = findRootCause(incident);
   const title = `${cluster}: ${cause.title}`;
   const lasted = formatDuration(until - since);
-  const period = ["lasted", `${lasted}, from ${formatUtcTime(since)} to ${formatUtcTime(until)}`] as const;
+  const period = ["lasted", compose`${lasted}, from ${asTime(since)} to ${asTime(until)}`] as const;
   const recovery = describeRecovery(observation, incident);
   const timed = `${recovery}, after ${lasted}`;
   const parts = writeCardParts({

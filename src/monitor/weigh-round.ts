@@ -4,6 +4,7 @@ import { findLateReports, listRecentCauses } from "#cluster/health/alerts/late-r
 import { listUnexplained } from "#cluster/health/alerts/moving-runs.ts";
 import { roles } from "#core/cluster/cluster.ts";
 import { weekMs } from "#core/util/time-units.ts";
+import { joinText } from "#core/util/text.ts";
 import { isExcusedBy, listExcused } from "#cluster/health/drained-nodes.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
 import { trackLosses, weighAlerts, type NodeLosses } from "#cluster/health/alerts/lost-nodes.ts";
@@ -58,7 +59,7 @@ export async function weighRound(
     const isOutage = alert.severity === "critical" && !hasTrait(alert, "fromNagios");
     if (unexplained.includes(alert) || (recovery.hasUnwatchedRun && isOutage && (!recovery.takesNodesOut || !isServed)))
       return { ...alert, always: true };
-    return couldBoot(alert) ? { ...alert, text: `${alert.text} ${recovery.hint}` } : alert;
+    return couldBoot(alert) ? { ...alert, text: joinText([alert.text, recovery.hint]) } : alert;
   });
   const unknown = [
     ...found.unknown,

@@ -1,8 +1,10 @@
 import { nameSites } from "#core/monitoring/site-health.ts";
 import { z } from "zod";
 import type { Cluster } from "#core/cluster/cluster.ts";
-import { formatDateTime, pluralize } from "#core/util/format.ts";
+import { pluralize } from "#core/util/format.ts";
 import { dayMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { isEndless, listPausedKeys } from "#core/cluster/pauses.ts";
 import type { Run } from "#core/run/playbook.ts";
 import { listServedSites, type ServedSite } from "#core/settings/served-site.ts";
@@ -54,7 +56,7 @@ export async function pauseFailedSites(
 
   const until = await run.step({ name: "pause end", title: "Set the end of the pause", value: z.int() }, () => {
     const value = untilResumed(run.services.clock.now());
-    return Promise.resolve({ sentence: `${formatDateTime(value * 1000)}, unless it is ended before.`, value });
+    return Promise.resolve({ sentence: compose`${asDateTime(value * 1000)}, unless it is ended before.`, value });
   });
 
   const pauses = sites.map(({ key }) => {

@@ -8,6 +8,8 @@ import { OpsError } from "#core/util/errors.ts";
 import { findMoment } from "#core/util/moment.ts";
 import { badTime, readSaidMoment } from "#core/command/said-moment.ts";
 import { joinWithAnd } from "#core/util/format.ts";
+import { compose, type Text } from "#core/util/text.ts";
+import { asExactTime } from "#core/util/spans.ts";
 import type { Loss } from "#core/run/loss.ts";
 import type { PlanDetails, PlannedChange } from "#core/run/plan.ts";
 import type { PlanContext } from "#core/run/playbook.ts";
@@ -80,13 +82,15 @@ export async function planRestore(
   const where =
     regions.cluster === stored.regions.cluster ? "" : ` in ${regions.cluster}, with admin1 in ${regions.admin}`;
   const state =
-    moment === null ? "with all sites from its backups" : `with all sites as they were at ${formatUnixSeconds(moment)}`;
+    moment === null
+      ? "with all sites from its backups"
+      : compose`with all sites as they were at ${asExactTime(moment * 1000)}`;
   const what = isUnfinished ? "Continues rebuilding" : "Rebuilds";
   return {
     ...planned,
     changes: [...planned.changes, ...(await planReturn(context, blueprint))],
     summary: joinSentences(
-      `${what} ${name}${where}, ${state}. ${describeNewestBackups(newest)}`,
+      compose`${what} ${name}${where}, ${state}. ${describeNewestBackups(newest)}`,
       moment === null ? "" : gapWarning,
     ),
     input: {
@@ -221,9 +225,9 @@ export function readNewestBackups(
   return Promise.all(found);
 }
 
-export function describeNewestBackups(backups: readonly NewestBackup[]): string {
-  const dates = backups.map(({ kind, at }) => `${kind} of ${formatUnixSeconds(Math.floor(at / 1000))}`);
-  return `The newest backups: ${joinWithAnd(dates)}.`;
+export function describeNewestBackups(backups: readonly NewestBackup[]): Text {
+  const dates = backups.map(({ kind, at }) => compose`${kind} of ${asExactTime(at)}`);
+  return compose`The newest backups: ${joinWithAnd(dates)}.`;
 }
 
 /**

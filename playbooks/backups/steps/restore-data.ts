@@ -5,6 +5,8 @@ import type { RestoringCluster } from "#core/cluster/backup-access.ts";
 import type { RecoveryPoint } from "#core/cluster/generation.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
+import { asExactTime } from "#core/util/spans.ts";
 import { desiredItem, type DesiredItem } from "#core/cluster/operation.ts";
 import { nodeStep, type PlanContext, type Run, type StepName } from "#core/run/playbook.ts";
 import { loadedDatabases } from "#features/backups/ops/loaded-databases.ts";
@@ -13,7 +15,6 @@ import { restoredBackupStart, restoredStorage } from "#features/backups/ops/rest
 import { findActiveNode } from "#playbooks/steps/pair/active-nodes.ts";
 import { toStepOutcome } from "#playbooks/steps/converge-step.ts";
 import { findNode } from "#playbooks/steps/load-cluster.ts";
-import { formatUnixSeconds } from "./format-time.ts";
 import { requireBackupAccess } from "./read-backups.ts";
 import { explainRestoreFailure, lacksRestorePoint } from "./restore-failure.ts";
 import { watchedDeadlineMs } from "#cluster/machine/ops/watch-progress.ts";
@@ -138,6 +139,10 @@ function loadDatabases(run: Run, cluster: Cluster, db: Node): Promise<RestoredPo
     const accounts = `${cluster.blueprint.network.vlan}.%`;
     const load = desiredItem(loadedDatabases, { id: run.id, accounts, loaded: true });
     await convergeData(context, cluster, db, load);
-    return { sentence: `Loaded the databases as of ${formatUnixSeconds(point.until)}.`, value: point, changed: 1 };
+    return {
+      sentence: compose`Loaded the databases as of ${asExactTime(point.until * 1000)}.`,
+      value: point,
+      changed: 1,
+    };
   });
 }

@@ -8,6 +8,7 @@ import { listSiteNames } from "#core/settings/served-site.ts";
 import { formatDuration, formatSize, pluralize } from "#core/util/format.ts";
 import { ownZone } from "#core/util/moment.ts";
 import { dayMs } from "#core/util/time-units.ts";
+import { plainText } from "#core/util/text.ts";
 import { comfortableShare, type ScalingAdvice, suggestAdvice } from "#features/hosting/capacity/advice.ts";
 import { leastRequests } from "#features/hosting/capacity/capacity.ts";
 import { describeUse, formatShare, formatFactor, saturatedShare } from "#features/hosting/capacity/resources.ts";
@@ -44,7 +45,7 @@ export function createCapacityResult(input: CapacityInput): HelpfulResult {
     verdict,
     brief: { verdict, facts: notes, ...(scarcest && { impact: describeImpact(scarcest) }) },
     table: createTable(input),
-    ...(notes.length > 0 && { text: notes.map(([name, value]) => `${name}: ${value}.`).join("\n") }),
+    ...(notes.length > 0 && { text: notes.map(([name, value]) => `${name}: ${plainText(value)}.`).join("\n") }),
     ...(drawing.times.length > 1 && { drawing }),
     next: suggestCommand(input),
     data: { ...period, ...capacity, advice, isSample: drawing.isSample },

@@ -1,10 +1,11 @@
 import type { NodePrice } from "#core/cluster/cloud.ts";
-import { formatStartTime } from "#core/command/start-time.ts";
+import { asStartTime } from "#core/command/start-time.ts";
 import type { PlanDetails, PlannedChange } from "#core/run/plan.ts";
 import type { PlanContext } from "#core/run/playbook.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
 import { formatDuration, joinWithAnd } from "#core/util/format.ts";
 import { hourMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
 import {
   countPermanentServers,
   describeReturn,
@@ -38,13 +39,13 @@ export async function planTimedScaling(context: PlanContext, request: TimedReque
   const duration = formatDuration(durationMs);
   const period =
     context.startTime === undefined
-      ? `from now until about ${formatStartTime(until)}`
-      : `from ${formatStartTime(start)} until ${formatStartTime(until)}`;
+      ? compose`from now until about ${asStartTime(until)}`
+      : compose`from ${asStartTime(start)} until ${asStartTime(until)}`;
   const base = plan ?? withoutScaling;
   return {
     ...base,
     summary: joinSentences(
-      `Gives ${name} ${size > count ? "at least " : ""}${count} web servers for ${duration}, ${period}.`,
+      compose`Gives ${name} ${size > count ? "at least " : ""}${count} web servers for ${duration}, ${period}.`,
       `At the end, Nonet deletes ${joinWithAnd(nodes)} without asking again, which leaves ${count - nodes.length}.`,
       remarks,
     ),
@@ -76,7 +77,7 @@ export async function planPermanentScaling(context: PlanContext, name: string, c
     kept.length > 0 && `Makes ${joinWithAnd(kept)} of ${name} permanent.`,
   );
   const warnings = listSentences(
-    returns.length > 0 && `This cancels ${joinWithAnd(returns.map(describeReturn))}.`,
+    returns.length > 0 && compose`This cancels ${joinWithAnd(returns.map(describeReturn))}.`,
     ...(scaling?.warnings ?? []),
   );
   return { ...(scaling ?? { ...withoutScaling, changes: [planKeeping(kept, "for good")] }), summary, warnings };
@@ -109,7 +110,7 @@ function refuseConflict(
   if (servers.length === 0 && covering !== undefined) {
     throw new OpsError({
       code: "booked_already",
-      message: `${count} web servers are booked for longer already, until ${formatStartTime(covering.until)}.`,
+      message: compose`${count} web servers are booked for longer already, until ${asStartTime(covering.until)}.`,
       hint: `To end that early, run /cluster scale ${name} web ${covering.web}, now or with a start time.`,
     });
   }
@@ -117,7 +118,7 @@ function refuseConflict(
   if (startTime === undefined || isAgain === true || next === undefined || next.until.at > startTime.at) return;
   throw new OpsError({
     code: "booked_already",
-    message: `This cannot be planned yet, because ${describeReturn(next)} comes first, and changes the plan.`,
+    message: compose`This cannot be planned yet, because ${describeReturn(next)} comes first, and changes the plan.`,
     hint: "Book it after that return, or let it start before.",
   });
 }

@@ -4,6 +4,7 @@ import { bookedRunToJson, describeBookedRun } from "#core/run/booked-runs.ts";
 import { BookedRun } from "#core/run/run-results.ts";
 import type { Services } from "#core/run/services.ts";
 import { endSentence } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import { ReturnDelay, returnDelay } from "#features/nights/records.ts";
 import { BookedReturn, describeReturn, listBookedReturns } from "#features/nights/temporary-servers.ts";
 
@@ -35,8 +36,8 @@ export function describeBookings({ runs, returns }: Bookings): string[] {
     ...returns.map(({ delay, ...booked }) =>
       endSentence(
         delay === null
-          ? `Booked: ${describeReturn(booked)}`
-          : `Delayed: ${describeReturn(booked)}, because ${delay.why}`,
+          ? `Booked: ${plainText(describeReturn(booked))}`
+          : `Delayed: ${plainText(describeReturn(booked))}, because ${delay.why}`,
       ),
     ),
   ];

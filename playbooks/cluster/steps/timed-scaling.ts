@@ -19,6 +19,7 @@ import { joinSentences } from "#playbooks/steps/join-text.ts";
 import { loadAppliedBlueprint, loadBlueprint } from "#playbooks/steps/load-cluster.ts";
 import { scaleWebs } from "./scale-webs.ts";
 import { hourMs } from "#core/util/time-units.ts";
+import { compose, Text } from "#core/util/text.ts";
 
 /** At least `count` web servers for so long. */
 export interface TimedRequest {
@@ -74,7 +75,7 @@ export async function findTimedScaling(
   return { blueprint, start, until, size: Math.max(count, blueprint.nodes.web.count), servers, earlier };
 }
 
-const Booking = z.object({ size: z.int(), sentence: z.string() });
+const Booking = z.object({ size: z.int(), sentence: Text });
 
 /** Books the end first, so that no server of a run that fails or is cancelled counts as permanent. */
 export async function scaleForTime(run: Run, request: TimedRequest): Promise<HelpfulResult> {
@@ -88,7 +89,7 @@ export async function scaleForTime(run: Run, request: TimedRequest): Promise<Hel
       request.name,
       servers.map((server) => ({ ...server, ...origin })),
     );
-    const sentence = `Booked: ${joinWithAnd(groupReturns(servers).map(describeReturn))}.`;
+    const sentence = compose`Booked: ${joinWithAnd(groupReturns(servers).map(describeReturn))}.`;
     return { sentence, value: { size, sentence }, changed: 1 };
   });
   const result = await scaleWebs(run, request.name, booking.size);

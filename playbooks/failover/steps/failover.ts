@@ -1,7 +1,8 @@
 import { z } from "zod";
 import { ClusterName, type Cluster, type Node, type PairRole } from "#core/cluster/cluster.ts";
 import type { PlanDetails } from "#core/run/plan.ts";
-import { formatUtcTime } from "#core/util/format.ts";
+import { compose, type Text } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import { stateMetrics } from "#core/monitoring/metric-history.ts";
 import { playbook, type PlanContext, type HelpfulResult, type Run } from "#core/run/playbook.ts";
 import { movableResources, activeRoleLabels } from "#cluster/pair/checks/movable-resources.ts";
@@ -66,12 +67,12 @@ async function planFailover(context: PlanContext, { name, role, to }: FailoverOp
 const recentMs = 3_600_000;
 
 /** When the role last moved, if that was a short while ago: somebody may have moved it away from a node in trouble. */
-async function describeLastMove({ services }: PlanContext, name: string, role: PairRole): Promise<string> {
+async function describeLastMove({ services }: PlanContext, name: string, role: PairRole): Promise<Text> {
   const now = services.clock.now();
   const holders = await services.metricHistory.states(name, stateMetrics.holder(role), now - recentMs, now);
   const [before, last] = holders.slice(-2);
   if (before === undefined || last === undefined) return "";
-  return `It was on ${before.text} until ${formatUtcTime(last.at)}: make sure that whatever moved it to ${last.text} is fixed.`;
+  return compose`It was on ${before.text} until ${asTime(last.at)}: make sure that whatever moved it to ${last.text} is fixed.`;
 }
 
 const describeActive = (role: PairRole, { name }: Node): string =>

@@ -11,6 +11,7 @@ import { nodeStep, runInSequence, type HelpfulResult, type PlanContext, type Run
 import { Duration } from "#core/util/duration.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
 import { formatDuration, joinWithAnd } from "#core/util/format.ts";
+import { compose, type Text } from "#core/util/text.ts";
 import { splitIntoLines } from "#core/cluster/split-change.ts";
 import { convergeStep } from "#playbooks/steps/converge-step.ts";
 import { joinSentences } from "#playbooks/steps/join-text.ts";
@@ -150,7 +151,7 @@ async function hasRules(context: PlanContext, cluster: Cluster, node: Node): Pro
 
 interface RuleOutcome {
   /** Without a full stop. */
-  readonly done: string;
+  readonly done: Text;
   /** Names of the nodes that did not get the change. */
   readonly lacking: readonly string[];
   readonly overlaps?: readonly Overlap[];
@@ -167,7 +168,7 @@ export function reportRules(
   const exception = lacking.length === 0 ? "" : `, but not yet on ${joinWithAnd(lacking)}, which did not answer`;
   return {
     ok,
-    verdict: joinSentences(`${done}${exception}.`, ...overlaps.map(({ message }) => message)),
+    verdict: joinSentences(compose`${done}${exception}.`, ...overlaps.map(({ message }) => message)),
     next: [
       ...(ok ? [] : [{ command: `/repair firewall ${blueprint.name}`, label: "Apply the declared rules" }]),
       ...overlaps.flatMap(({ next }) => next ?? []),

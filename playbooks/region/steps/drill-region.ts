@@ -7,6 +7,7 @@ import type { PlanDetails } from "#core/run/plan.ts";
 import type { HelpfulResult, PlanContext, Run } from "#core/run/playbook.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
 import { formatDuration, joinWithAnd } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
 import {
   describeNewestBackups,
   readNewestBackups,
@@ -69,7 +70,7 @@ export async function planRegionDrill(context: PlanContext, name: string, region
   return planRelease(context, release, {
     input: { cluster: name, mode: "region", region: to },
     risk: "reversible",
-    summary: `Builds a copy of ${name} in ${to}, with admin1 in ${blueprint.regions.admin}, restores and visits all sites there, and deletes it. ${newest}`,
+    summary: compose`Builds a copy of ${name} in ${to}, with admin1 in ${blueprint.regions.admin}, restores and visits all sites there, and deletes it. ${newest}`,
     impact:
       "None. The sites' DNS records stay as they are, and the copy runs no job, sends no mail and makes no backup.",
     cost: `${monthlyUsd === null ? "an unknown amount" : `$${(monthlyUsd / hoursInPrice).toFixed(2)}`} for each hour that the drill has begun`,

@@ -12,12 +12,13 @@ import { listServedSites } from "#core/settings/served-site.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
 import { joinWithAnd } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
+import { asExactTime } from "#core/util/spans.ts";
 import { resumedMailStages } from "#features/hosting/mail/desired/mail.ts";
 import { handedOverMail } from "#features/hosting/mail/ops/mail.ts";
 import { pauseItem } from "#features/hosting/traffic/desired/paused-sites.ts";
 import { activeFlags, findPauses } from "#features/hosting/traffic/ops/flag-files.ts";
 import { closingStages } from "#roles/retirement.ts";
-import { formatUnixSeconds } from "#playbooks/backups/steps/format-time.ts";
 import { backupNodes } from "#playbooks/backups/steps/switch-on-backups.ts";
 import { untilResumed } from "#playbooks/backups/steps/pause-failed-sites.ts";
 import { findBackupRange } from "#playbooks/steps/backups/backup-range.ts";
@@ -174,7 +175,7 @@ function readLastBackup(run: Run, cluster: Cluster): Promise<number> {
   return run.step({ name: "last backup", title: "Record the last backup", value: z.int() }, async (context) => {
     const { until } = await findBackupRange(context, cluster, "databases");
     const value = Math.floor((until ?? run.services.clock.now()) / 1000);
-    return { sentence: `It reaches ${formatUnixSeconds(value)}.`, value };
+    return { sentence: compose`It reaches ${asExactTime(value * 1000)}.`, value };
   });
 }
 

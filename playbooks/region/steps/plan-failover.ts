@@ -7,6 +7,7 @@ import type { PlanContext } from "#core/run/playbook.ts";
 import type { Services } from "#core/run/services.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { formatDuration } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
 import {
   awaitsRestore,
   describeNewestBackups,
@@ -126,7 +127,7 @@ export async function planFailover(context: PlanContext, name: ClusterName, regi
     impact:
       lossReason === null
         ? `All rows and files move. Once the new machines are ready, all sites are paused for ${pause}, plus the TTL of their DNS records.`
-        : `${describeNewestBackups(newest)} Later writes can be exported if the old machines return.`,
+        : compose`${describeNewestBackups(newest)} Later writes can be exported if the old machines return.`,
     losses: [
       ...(lossReason === null
         ? await listMailLosses(context, cluster, cluster.nodes)

@@ -4,6 +4,7 @@ import type { Cluster } from "#core/cluster/cluster.ts";
 import { OpsError, toFailure } from "#core/util/errors.ts";
 import { maskVisitorData } from "#core/util/visitor-privacy.ts";
 import { joinWithAnd } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import type { HostedSite } from "#core/settings/hosted-site.ts";
 import { desiredItem } from "#core/cluster/operation.ts";
 import type { HelpfulResult, Run } from "#core/run/playbook.ts";
@@ -74,7 +75,7 @@ function describeAppliedSettings({ cluster, site, commit, again }: NewRelease, r
   return {
     ...result,
     verdict: `${site.name} runs ${nameReleaseCommit(commit)} with the saved settings`,
-    text: `${result.verdict}.`,
+    text: `${plainText(result.verdict)}.`,
     next: [...(result.next ?? []), undo],
   };
 }

@@ -8,6 +8,7 @@ import type { Services } from "#core/run/services.ts";
 import { shortenSiteList, type SiteList } from "#core/cards/site-list.ts";
 import { Table } from "#core/cards/table.ts";
 import { pluralize } from "#core/util/format.ts";
+import { joinText, Text } from "#core/util/text.ts";
 import { isFine, summarizeFindings, remainingFindings, Finding } from "#cluster/observation/finding.ts";
 import { helpfulCommands } from "#cluster/health/alerts/consistency.ts";
 import { observeCluster } from "#cluster/health/observe-cluster.ts";
@@ -23,7 +24,7 @@ export const InspectionReport = z.object({
   /** The most severe first. */
   findings: z.array(Finding).readonly(),
   /** The verdict if nothing is wrong, for an inspection that answers a question. */
-  answer: z.string().exactOptional(),
+  answer: Text.exactOptional(),
   /** Whether `answer` is bad news, so that the result is shown as a warning. */
   isBadNews: z.boolean().exactOptional(),
   /** If something is wrong: the card's headline and the lines below it, shown instead of a list of all findings. */
@@ -132,7 +133,7 @@ function toResult({ findings, answer, explanation, lines = [], next = [], ...res
   const problems = answer !== undefined && isFine(findings) ? undefined : summarizeFindings(findings);
   return {
     ok: isFine(findings),
-    verdict: [answer, problems].filter(Boolean).join("; "),
+    verdict: joinText([answer, problems], "; "),
     next,
     ...(explanation && { brief: { verdict: explanation.verdict } }),
     ...rest,

@@ -1,6 +1,7 @@
 import type { Cluster } from "#core/cluster/cluster.ts";
 import type { NoticeInput } from "#core/monitoring/notice.ts";
 import { endSentence, joinWithAnd } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
 import { returnDelay, type BookedServer, type ReturnDelay } from "#features/nights/records.ts";
 import { describeReturn, groupReturns, nameWeb } from "#features/nights/temporary-servers.ts";
 import type { NightDependencies } from "./dependencies.ts";
@@ -37,7 +38,7 @@ function describeDelay(
   const numbers = due.map(({ index }) => index);
   const scaleTo = (count: number) => `/cluster scale ${name} web ${count}`;
   const waiting = endSentence(
-    `Nonet has put off ${joinWithAnd(groupReturns(due).map(describeReturn))}, because ${why}`,
+    compose`Nonet has put off ${joinWithAnd(groupReturns(due).map(describeReturn))}, because ${why}`,
   );
   return {
     topic: "watch",
@@ -45,7 +46,7 @@ function describeDelay(
     severity: "warning",
     cluster: name,
     title: `${name}: ${joinWithAnd(due.map(nameWeb))} ${due.length === 1 ? "stays" : "stay"} longer than booked`,
-    text: `${waiting} It goes on by itself once that changes; until then, each server is billed.`,
+    text: compose`${waiting} It goes on by itself once that changes; until then, each server is billed.`,
     next: [
       { command: `${scaleTo(Math.max(...numbers))} for 1d`, label: "Keep for another day" },
       { command: scaleTo(Math.min(...numbers) - 1), label: "Scale back now" },
@@ -75,7 +76,7 @@ export function reportOverruled(
     severity: "warning",
     cluster: name,
     title: `${name}: Nonet will not delete ${joinWithAnd(servers.map(nameWeb))}`,
-    text: `“nodes.web.count” in nonet.yaml has changed, which cancels ${joinWithAnd(groupReturns(servers).map(describeReturn))}.`,
+    text: compose`“nodes.web.count” in nonet.yaml has changed, which cancels ${joinWithAnd(groupReturns(servers).map(describeReturn))}.`,
     next: [{ command: `/cluster plan ${name}`, label: "Show what differs" }],
   });
 }

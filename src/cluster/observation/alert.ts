@@ -11,6 +11,7 @@ import type { SuggestedCommand } from "#core/command/action.ts";
 import type { Observed } from "#core/cluster/fact.ts";
 import type { Finding } from "./finding.ts";
 import type { OwnWording } from "./alert-wording.ts";
+import type { Text } from "#core/util/text.ts";
 
 /** A problem that is reported when it begins and when it ends. */
 export interface Alert extends AlertSubject, OwnWording {
@@ -20,8 +21,8 @@ export interface Alert extends AlertSubject, OwnWording {
   /** The whole finding, without a full stop: `db2 does not replicate`. */
   readonly title: string;
   /** Impact and next step, one or two sentences. */
-  readonly text: string;
-  readonly facts?: readonly (readonly [name: string, value: string])[];
+  readonly text: Text;
+  readonly facts?: readonly (readonly [name: string, value: Text])[];
   /** The lines of a diff, in the format of `Card.diff`. */
   readonly diff?: readonly string[];
   /** A command that helps; offered as a button, never run automatically. */

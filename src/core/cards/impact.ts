@@ -7,7 +7,7 @@ import { asDateTime } from "../util/spans.ts";
 /** A plan, or a question of a run. */
 interface Assessment {
   readonly risk: Risk;
-  readonly impact?: string | undefined;
+  readonly impact?: Text | undefined;
   readonly losses?: readonly Loss[] | undefined;
 }
 
@@ -26,7 +26,7 @@ export function describeImpact({ risk, impact, losses }: Assessment): Text {
     return noticed === undefined ? describeLosses(losses) : compose`${describeLosses(losses)} ${noticed}`;
   }
   const noticed = impact ?? impactsOfRisk[risk];
-  return losses === undefined || risk === "dataloss" ? noticed : `${noticed} Nothing is lost.`;
+  return losses === undefined || risk === "dataloss" ? noticed : compose`${noticed} Nothing is lost.`;
 }
 
 /** `Lost: the database and the files of shop; the key SITE_SECRET of shop.` Empty without losses. */

@@ -1,5 +1,6 @@
 import { canonicalJson } from "../util/json.ts";
 import { lineDiff } from "../util/line-diff.ts";
+import { plainText } from "../util/text.ts";
 import type { Change } from "../cluster/operation.ts";
 import { coversLosses, type Loss } from "../run/loss.ts";
 import type { Plan } from "../run/plan.ts";
@@ -67,8 +68,8 @@ export function planDiffLines(diff: PlanDiff): string[] {
 }
 
 const listLossLines = (before: readonly Loss[], after: readonly Loss[]): string[] => [
-  ...(before.length === 0 ? [] : [`- ${describeLosses(before)}`]),
-  ...(after.length === 0 ? [] : [`+ ${describeLosses(after)}`]),
+  ...(before.length === 0 ? [] : [`- ${plainText(describeLosses(before))}`]),
+  ...(after.length === 0 ? [] : [`+ ${plainText(describeLosses(after))}`]),
 ];
 
 function listLines(verb: string, { added, removed, different }: ListDiff): string[] {

@@ -69,7 +69,7 @@ export const Plan = z.object({
   /** What is good to know, but decides nothing. In chats it is in the thread. */
   explanation: z.array(z.string()).readonly().exactOptional(),
   /** What visitors notice, in a sentence or two; losses are not repeated here. Without it, cards say what the risk allows. */
-  impact: z.string().exactOptional(),
+  impact: Text.exactOptional(),
   /**
    * All that the run takes away. An empty list promises that nothing is lost: no row, file, queued mail, key, job or setting. The engine
    * gives one to the plans of Nonet's own playbooks. Those of extensions and of releases before 0.5.0 may have none, and promise nothing.

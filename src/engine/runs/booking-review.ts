@@ -1,6 +1,6 @@
 import { formatFullCommand } from "#core/cards/run-queue-position.ts";
 import { shortId } from "#core/cards/run-summary.ts";
-import { formatStartTime } from "#core/command/start-time.ts";
+import { asStartTime } from "#core/command/start-time.ts";
 import type { NoticeInput } from "#core/monitoring/notice.ts";
 import { unmask } from "#core/run/masking.ts";
 import { listRealDifferences } from "#core/run/plan-after-update.ts";
@@ -9,6 +9,7 @@ import { isScheduled, type RunView, type StartTime } from "#core/run/run-events.
 import { summarizeFailure, toFailure } from "#core/util/errors.ts";
 import { endSentence, nameSome } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
 import type { Journal } from "../journal/journal.ts";
 import { settleInput } from "./execute.ts";
 import type { ExecutionOptions } from "./run-lease.ts";
@@ -145,7 +146,7 @@ function createNotice(booking: Booking, obstacle: string, awaitsBuild: boolean):
     severity: "warning",
     cluster,
     title: `${formatFullCommand(booking)} would not start`,
-    text: `${actor} booked it for ${formatStartTime(startTime)}, before Nonet was updated. ${obstacle} ${advice}`,
+    text: compose`${actor} booked it for ${asStartTime(startTime)}, before Nonet was updated. ${obstacle} ${advice}`,
     next: [
       ...(mayBuildHelp ? [{ command: `/cluster build ${cluster}`, label: "Build" }] : []),
       { command: `/runs retry ${shortId(id)}`, label: "Book it again" },

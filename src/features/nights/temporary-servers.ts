@@ -1,9 +1,10 @@
 /** Which web servers Nonet may delete by itself: those added for load, and those booked until a time. */
 import { z } from "zod";
 import type { Blueprint } from "#core/cluster/blueprint.ts";
-import { formatStartTime } from "#core/command/start-time.ts";
+import { asStartTime } from "#core/command/start-time.ts";
 import type { Services } from "#core/run/services.ts";
 import { addedServers, BookedServer, bookedServers } from "./records.ts";
+import { compose, type Text } from "#core/util/text.ts";
 
 type Stores = Pick<Services, "snapshots" | "clusters">;
 
@@ -89,5 +90,5 @@ export const readBookedEnd = async (stores: Stores, name: string): Promise<numbe
   (await listBookedReturns(stores, name))[0]?.until.at ?? null;
 
 /** `the return to 4 web servers on Monday 2027-01-04 08:00 UTC`. */
-export const describeReturn = ({ web, until }: BookedReturn): string =>
-  `the return to ${web} web servers on ${formatStartTime(until)}`;
+export const describeReturn = ({ web, until }: BookedReturn): Text =>
+  compose`the return to ${web} web servers on ${asStartTime(until)}`;

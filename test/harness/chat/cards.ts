@@ -1,5 +1,6 @@
 import type { Card, CardQuestion, CardStep } from "#core/cards/card.ts";
 import { lag } from "./sample-pictures.ts";
+import type { Plain } from "#core/util/text.ts";
 
 const now = 200_000;
 
@@ -22,7 +23,7 @@ const emptyCard: Card = {
 };
 
 /** A question that is one sentence, unless `parts` say more. */
-export const sampleQuestion = (text: string, parts: Partial<CardQuestion> = {}): CardQuestion => ({
+export const sampleQuestion = (text: string, parts: Partial<Plain<CardQuestion>> = {}): Plain<CardQuestion> => ({
   id: "1",
   text,
   effect: text,

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Result } from "#core/run/playbook.ts";
+import type { PlainResult } from "#core/run/playbook.ts";
 import type { Testbed, VisitOutcome } from "./testbed.ts";
 
 export interface Violation {
@@ -25,7 +25,7 @@ export const isFailing = ({ sites }: VisitOutcome): boolean => Object.values(sit
 export async function findViolations(
   { faults }: Testbed,
   visit: VisitOutcome,
-  status: Result,
+  status: PlainResult,
   excuses: Excuses,
 ): Promise<Violation[]> {
   const violations: Violation[] = [];

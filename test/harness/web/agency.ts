@@ -14,6 +14,7 @@ import { openQuickEnvironment } from "../bot/quick-environment.ts";
 import { faultyAccess, noFaults, type NodeFaults } from "../two-chats/faults.ts";
 import { openTeam, teamEnvironment, teamFile, type Team } from "../two-chats/people.ts";
 import { inSlack } from "./harness.ts";
+import { plainText } from "#core/util/text.ts";
 
 const fromGit = (name: string) => ({ git: `https://git.example.org/${name}.git` });
 const sites = [
@@ -90,7 +91,7 @@ export async function openAgencyHarness(): Promise<AgencyHarness> {
     },
     async start(line) {
       const submitted = await api.submit(line, alice);
-      if (submitted.kind !== "run") throw new Error(`${line}: ${submitted.card.verdict}`);
+      if (submitted.kind !== "run") throw new Error(`${line}: ${plainText(submitted.card.verdict)}`);
       return submitted.runId;
     },
     async until(runId, condition) {

@@ -6,6 +6,7 @@ import type { TypicalDurations } from "#core/run/run-events.ts";
 import { never, openTestEngine, testPlaybook, type Input, type TestEngine } from "#test/harness/engine.ts";
 import { held } from "#test/harness/bot/queued-runs.ts";
 import { onBothStores } from "#test/harness/store/stores.ts";
+import { plainText } from "#core/util/text.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {
@@ -46,7 +47,7 @@ onBothStores(({ location: place }) => {
     const view = await engine.finished(runId, never);
     expect(view).toMatchObject({ state: "done", changed: 2, actor: "alice", cluster: "demo", resumed: 0 });
     expect(view.result).toEqual({ ok: true, verdict: "DB1,DB2" });
-    const steps = view.steps.map(({ state, sentence, node }) => `${node}: ${state}. ${sentence}`);
+    const steps = view.steps.map(({ state, sentence, node }) => `${node}: ${state}. ${plainText(sentence)}`);
     expect(steps.toSorted()).toEqual(["db1: done. db1 was made.", "db2: done. db2 was made."]);
     expect(kinds.filter((kind) => kind === "step.said")).toHaveLength(2);
     expect(await engine.unfinished()).toEqual([]);

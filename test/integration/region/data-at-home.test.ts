@@ -11,6 +11,7 @@ import { storeSnapshots } from "#test/harness/backups/backed-up-cluster.ts";
 import { openQuickEnvironment } from "#test/harness/bot/quick-environment.ts";
 import { openBotIn } from "#test/harness/bot/simulated-bot.ts";
 import { openClusterHarness } from "../main/cluster-harness.ts";
+import { plainText } from "#core/util/text.ts";
 
 async function openFolder(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "nonet-regions-"));
@@ -47,7 +48,7 @@ test("a first build puts admin1 and the backups near a cluster whose file names 
   expect(await first.type("/cluster build demo")).toMatchObject({ ok: true });
   const plan = await first.readLastPlan();
   expect(plan?.creates.find(({ node }) => node === "admin1")?.region).toBe("de-fra-2");
-  expect(plan?.warnings?.filter((warning) => warning.startsWith("Data "))).toEqual([
+  expect(plan?.warnings?.filter((warning) => plainText(warning).startsWith("Data "))).toEqual([
     "Data crosses a border within the EU for admin1: from fr-par (France) to de-fra-2 (Germany).",
     "Data crosses a border within the EU for the backups: from fr-par (France) to de-fra-2 (Germany).",
   ]);

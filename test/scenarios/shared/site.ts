@@ -9,6 +9,7 @@ import { withFencingToken } from "#core/run/fencing-token.ts";
 import type { HostedSite } from "#core/settings/hosted-site.ts";
 import type { Result, Run } from "#core/run/playbook.ts";
 import { Secret } from "#core/util/secret.ts";
+import { plainText } from "#core/util/text.ts";
 import type { ClusterSecrets, KeyPair } from "#core/cluster/secrets.ts";
 import type { Services } from "#core/run/services.ts";
 import type { Target } from "#core/cluster/target.ts";
@@ -72,7 +73,7 @@ export async function openWebServer(
       ...{ id: `trial-${(runs += 1)}`, actor: "trial", services, ask: unused },
       async step({ title }, work) {
         const { sentence, value } = await work({ ...context, services });
-        report(`  ${title}: ${sentence}`);
+        report(`  ${title}: ${plainText(sentence)}`);
         return value as never;
       },
       parallel: (items, work) => Promise.all(items.map(work)),

@@ -7,6 +7,7 @@ import { countFailed, startVisitors } from "#test/harness/lab/visitors.ts";
 import { submit } from "#chat/console/client.ts";
 import type { Card } from "#core/cards/card.ts";
 import { toFailure } from "#core/util/errors.ts";
+import { plainText } from "#core/util/text.ts";
 import { outageToJson } from "#core/cluster/outage.ts";
 import type { PlainResult } from "#core/run/playbook.ts";
 import { livenessPath } from "#cluster/nginx/desired/nginx.ts";
@@ -26,7 +27,7 @@ async function play(): Promise<void> {
       for (const { title, state, sentence } of checklist) {
         if (state !== "done" || told.has(title)) continue;
         told.add(title);
-        report(`${title}: ${sentence}`);
+        report(`${title}: ${plainText(sentence)}`);
       }
     };
     const ask = ({ question }: Card) => Promise.resolve(question?.approveWith ?? null);

@@ -3,6 +3,7 @@ import { formatActionId } from "#core/command/action.ts";
 import { slack } from "#test/harness/bot/people.ts";
 import { never } from "#test/harness/engine.ts";
 import { asked, button, cardOf, api, discord, inDiscord, inSlack, world, withTwoChats } from "./two-chats.ts";
+import { toPlain } from "#core/util/text.ts";
 
 withTwoChats();
 
@@ -172,12 +173,12 @@ it("suggests a command, which runs under the rights of the person who clicks", a
 it("asks which cluster is meant, with a button for each that the caller can use it on", async () => {
   const submitted = await api.submit("/cluster restart size=3", slack("U1"));
   if (submitted.kind !== "answer") throw new Error("it started without a cluster");
-  expect(submitted).toMatchObject({
+  expect(toPlain(submitted)).toMatchObject({
     shared: false,
     result: { ok: false, verdict: "Which cluster: broken, long, prod, staging, or varied?" },
     card: { state: "asking", nextStep: expect.stringContaining(", /cluster restart prod 3, ") },
   });
-  const prod = button(submitted.card, "prod");
+  const prod = button(toPlain(submitted.card), "prod");
   const anywhere = { channelRef: "slack:C1", messageId: "an answer" };
   expect(await api.findButton(prod, anywhere)).toMatchObject({ id: prod, fields: [] });
   await expect(api.press(prod, anywhere, {}, slack("U3"))).rejects.toMatchObject({ code: "forbidden" });

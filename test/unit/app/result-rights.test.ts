@@ -193,6 +193,7 @@ const press = (action: "details" | "plan", runId: string, caller: Caller, hash =
 
 /** What each method of the API shows of runs. A new method needs an entry; `null` says that it returns nothing about runs. */
 const ways: Record<keyof BotApi, ((runIds: readonly string[], caller: Caller) => Promise<unknown>[]) | null> = {
+  searchAudit: (_runIds, caller) => [api.searchAudit({ withSteps: true }, caller)],
   // Every command that answers at once and may read a run, also a new one.
   submit: (runIds, caller) =>
     api

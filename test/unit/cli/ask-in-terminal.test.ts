@@ -24,7 +24,7 @@ async function watch() {
   const path = join(folder.path, "socket");
   const answers: string[] = [];
   let follower: Socket;
-  const end = () => send(follower, { kind: "end", card: emptyCard, result, runId: "1" });
+  const end = () => send(follower, { kind: "end", card: toPlain(emptyCard), result, runId: "1" });
   const server = createServer((socket) =>
     receive(socket, (message) => {
       const request = message as Request;

@@ -9,6 +9,7 @@ import { formatRecord } from "#core/cluster/dns-zone.ts";
 import type { PlanDetails } from "#core/run/plan.ts";
 import type { PlanContext, Run } from "#core/run/playbook.ts";
 import { cloudOn, testContext } from "./cloud.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const [address, ofNode, other, fresh] = ["203.0.113.7", "203.0.113.70", "198.51.100.1", "203.0.113.8"];
 const blueprint = Blueprint.parse({ name: "demo", operators: ["192.0.2.1/32"] });
@@ -136,7 +137,7 @@ test("plan and card name mail, proxies, zones elsewhere and zones that are not a
   ];
   const planned = await account.plan(release);
   const { lines, needsAction } = await account.run(release, planned);
-  for (const text of [planned.warnings?.join("\n"), lines.join("\n")]) {
+  for (const text of [toPlain(planned.warnings)?.join("\n"), lines.join("\n")]) {
     for (const part of expected) expect(text).toContain(part);
     expect(text).not.toMatch(/news|mx\.example\.com/);
   }

@@ -2,6 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Card } from "#core/cards/card.ts";
 import { formatElapsed } from "#core/util/format.ts";
+import { toPlain } from "#core/util/text.ts";
 import { renderPng } from "#render/pictures/draw.ts";
 import { terminalFont } from "#render/pictures/font.ts";
 import { liveCard } from "#chat/console/live-card.ts";
@@ -83,7 +84,7 @@ it("prints neither of them where there is no terminal", () => {
   let printed = "";
   const live = liveCard({ isTTY: false, columns: 100, rows: 40, write: (text) => void (printed += text) });
   const text = "db2\u001B[1A\u001B[2K\r\n\u009B2J\u202E\u2066 lags";
-  live.show(card({ state: "waiting", title: text, verdict: text }));
+  live.show(toPlain(card({ state: "waiting", title: text, verdict: text })));
   const lines = printed.split("\n");
   expect(lines).toHaveLength(3);
   expect(lines.join("")).not.toMatch(controls);

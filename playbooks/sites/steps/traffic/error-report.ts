@@ -2,6 +2,7 @@ import { hideSecrets } from "#cluster/machine/ops/facts/logs.ts";
 import { completeSite } from "#core/settings/site-app.ts";
 import { pluralize } from "#core/util/format.ts";
 import { maskLogText, shortenAddress } from "#core/util/visitor-privacy.ts";
+import { compose, joinText, type Text } from "#core/util/text.ts";
 import { askPublicAddress, listWitnesses } from "#features/hosting/availability/checks/ask-sites.ts";
 import { listSiteChecks } from "#features/hosting/availability/measured-sites.ts";
 import { liveLink } from "#features/hosting/sites/ops/live-folder.ts";
@@ -41,14 +42,17 @@ export async function reportErrors(query: LogQuery): Promise<LogReport> {
     card: { columns: ["page", "status", "failures", "first at", "clients"], rows },
   };
   return {
-    answer: [
-      ...(failure === null ? [] : [`${site.name} fails its health check now (${failure})`]),
-      describeFailedRequests(query, traffic),
-      ...(thrown === 0
-        ? []
-        : [`Laravel logged ${laravel.isPartial ? "at least " : ""}${pluralize(thrown, "exception")}`]),
-      ...(messages.length === 0 ? [] : ["PHP logged errors or warnings"]),
-    ].join("; "),
+    answer: joinText(
+      [
+        ...(failure === null ? [] : [`${site.name} fails its health check now (${failure})`]),
+        describeFailedRequests(query, traffic),
+        ...(thrown === 0
+          ? []
+          : [`Laravel logged ${laravel.isPartial ? "at least " : ""}${pluralize(thrown, "exception")}`]),
+        ...(messages.length === 0 ? [] : ["PHP logged errors or warnings"]),
+      ],
+      "; ",
+    ),
     isBadNews: failure !== null || thrown + traffic.turnedAway + shown.length + messages.length > 0,
     findings: [...php.findings, ...laravel.findings],
     lines: [...describeExceptions(exceptions, laravel.isPartial, formatTime), ...messages],
@@ -64,11 +68,11 @@ export async function reportErrors(query: LogQuery): Promise<LogReport> {
   };
 }
 
-function describeFailedRequests({ site, from, formatTime }: LogQuery, { minutes, turnedAway }: Traffic): string {
+function describeFailedRequests({ site, since }: LogQuery, { minutes, turnedAway }: Traffic): Text {
   const { requests, errors } = totalTraffic(minutes);
-  const since = `since ${formatTime(from)}${mentionTurnedAway(turnedAway)}`;
-  if (requests === 0) return `${site.name} has answered no requests ${since}`;
-  return `${errors} of ${pluralize(requests, "request")} to ${site.name} failed ${since}`;
+  const period = compose`${since}${mentionTurnedAway(turnedAway)}`;
+  if (requests === 0) return compose`${site.name} has answered no requests ${period}`;
+  return compose`${errors} of ${pluralize(requests, "request")} to ${site.name} failed ${period}`;
 }
 
 /** How the site's health check fails now; `null` if it passes, or has no result. A count of failed requests does not tell that. */

@@ -2,6 +2,7 @@ import { maskLogText } from "#core/util/visitor-privacy.ts";
 import { mergeBy, sumCounts, sumOf } from "#features/hosting/traffic/aggregate.ts";
 import { collectFromRole } from "./collect-from-role.ts";
 import { formatDuration, formatLatency, pluralize } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
 import {
   type PhpLog,
   type SlowQuery,
@@ -21,14 +22,21 @@ export const logReports = { slow: reportSlowPages, errors: reportErrors, databas
 const formatSeconds = (seconds: number): string =>
   seconds < 300 ? formatLatency(seconds * 1000) : formatDuration(seconds * 1000);
 
-async function reportSlowPages({ context, cluster, site, from, traffic, formatTime }: LogQuery): Promise<LogReport> {
+async function reportSlowPages({
+  context,
+  cluster,
+  site,
+  from,
+  traffic,
+  formatTime,
+  since,
+}: LogQuery): Promise<LogReport> {
   const { values: logs, findings } = await collectFromRole(context, cluster, "web", phpLog(site, from));
   const pages = (await traffic).pages.slice(0, maxRows);
   const lines = describeSlowCode(logs);
-  const since = `since ${formatTime(from)}`;
 
   const [worst] = pages;
-  if (worst === undefined) return { answer: `${site.name} has answered no requests ${since}`, findings, lines };
+  if (worst === undefined) return { answer: compose`${site.name} has answered no requests ${since}`, findings, lines };
 
   const rows = pages.map((page) => toPageRow(page, formatTime));
   const table = {
@@ -37,10 +45,15 @@ async function reportSlowPages({ context, cluster, site, from, traffic, formatTi
     card: { columns: ["page", "requests", "average", "total", "first slow"], rows },
   };
   if (worst.since === null) {
-    return { answer: `No request to ${site.name} took more than half a second ${since}`, findings, lines, table };
+    return {
+      answer: compose`No request to ${site.name} took more than half a second ${since}`,
+      findings,
+      lines,
+      table,
+    };
   }
   const average = formatSeconds(worst.seconds / worst.count);
-  const answer = `Visitors of ${site.name} waited longest for ${maskLogText(worst.path)} ${since}: ${average} on average`;
+  const answer = compose`Visitors of ${site.name} waited longest for ${maskLogText(worst.path)} ${since}: ${average} on average`;
   return { answer, isBadNews: true, findings, lines, table };
 }
 
@@ -61,11 +74,11 @@ function toPageRow({ path, count, seconds, since }: PageTraffic, formatTime: For
   return [maskLogText(path), String(count), formatSeconds(seconds / count), formatSeconds(seconds), slowSince];
 }
 
-async function reportQueries({ context, cluster, site, from, formatTime }: LogQuery): Promise<LogReport> {
+async function reportQueries({ context, cluster, site, from, formatTime, since }: LogQuery): Promise<LogReport> {
   const { values, findings } = await collectFromRole(context, cluster, "db", slowQueries(site.account, from));
   const queries = mergeQueries(values.flat());
   const count = sumOf(queries, (query) => query.count);
-  const answer = `${formatQueryCount(count)} of ${site.name} took a second or more since ${formatTime(from)}`;
+  const answer = compose`${formatQueryCount(count)} of ${site.name} took a second or more ${since}`;
   if (count === 0) return { answer, findings, lines: [] };
 
   const shown = queries.slice(0, maxRows);

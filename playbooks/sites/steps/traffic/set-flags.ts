@@ -1,12 +1,13 @@
 import { asProcedure, type Stage } from "#core/cluster/converge.ts";
 import type { PlannedChange } from "#core/run/plan.ts";
-import { formatDateTime } from "#core/util/format.ts";
 import { Duration } from "#core/util/duration.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { convergeNode } from "#cluster/observation/query-node.ts";
 import { unlessUnreachable } from "#playbooks/steps/web/ask-web-server.ts";
 import { z } from "zod";
 import { dayMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import type { Change, DesiredItem } from "#core/cluster/operation.ts";
 import { nodesWith, type Cluster, type Node } from "#core/cluster/cluster.ts";
 import { type Run, nodeStep, type PlanContext } from "#core/run/playbook.ts";
@@ -81,7 +82,7 @@ export const PauseDuration = z
 export function chooseExpiry(run: Run, duration: string): Promise<number> {
   return run.step({ name: "end", title: "Set the end", value: z.int() }, () => {
     const end = run.services.clock.now() + Duration.parse(duration);
-    return Promise.resolve({ sentence: `${formatDateTime(end)}.`, value: Math.ceil(end / 1000) });
+    return Promise.resolve({ sentence: compose`${asDateTime(end)}.`, value: Math.ceil(end / 1000) });
   });
 }
 

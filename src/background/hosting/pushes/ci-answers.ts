@@ -6,6 +6,7 @@ import { shortId } from "#core/cards/run-summary.ts";
 import type { RunView } from "#core/run/run-events.ts";
 import { describeFailure } from "#core/util/errors.ts";
 import { endSentence, removeControls } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import { respond } from "./respond.ts";
 
 export const lockedAnswer = (cluster: string): Response =>
@@ -19,9 +20,9 @@ export function answerWithRun(run: RunView): Response {
     return respond(503, `${name} has not ended yet: ${describeProgress(run)}.`, { "Retry-After": "1" });
 
   if (run.state === "done" && result?.ok === true)
-    return respond(200, `${name} succeeded. ${endSentence(result.verdict)}`);
+    return respond(200, `${name} succeeded. ${endSentence(plainText(result.verdict))}`);
 
-  const why = failure === null ? endSentence(result?.verdict ?? "") : describeFailure(failure);
+  const why = failure === null ? endSentence(plainText(result?.verdict ?? "")) : describeFailure(failure);
   const lines = [
     `${name} ${run.state === "cancelled" ? "was cancelled" : "failed"}. ${why}`,
     failure?.output,

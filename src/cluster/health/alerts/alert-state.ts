@@ -2,6 +2,7 @@ import { listCauses } from "./consequences.ts";
 import { isAtLeast, type Severity } from "#core/monitoring/notice.ts";
 import { matchesKeyPrefix } from "#core/monitoring/monitoring.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
 import type { Alert, CheckResult } from "#cluster/observation/alert.ts";
 
 /** An alert flaps when it begins this often within `flapMs`. */
@@ -181,7 +182,7 @@ export function describeState(state: AlertState): Alert {
   return {
     ...alert,
     title: `${alert.title} (${describeFlapping(state)})`,
-    text: `${alert.text} The next message follows after ${stableMs / minuteMs} minutes without a change.`,
+    text: compose`${alert.text} The next message follows after ${stableMs / minuteMs} minutes without a change.`,
   };
 }
 

@@ -21,6 +21,7 @@ import { listEvidence } from "./evidence.ts";
 import { findNextCommand } from "./next-command.ts";
 import { isRegionDark } from "../region/region-view.ts";
 import { checkUnreachable } from "./unreachable.ts";
+import { plainText } from "#core/util/text.ts";
 
 /** All problems that /cluster status shows, as alerts, without those that only follow from an unreachable node. */
 export function checkConsistency(observation: ClusterObservation): CheckResult {
@@ -92,7 +93,7 @@ export const diskSpaceRows = (observation: ClusterObservation): ConsistencyRow[]
     createRow({
       key: `disk ${node}`,
       what: `disk of ${node}`,
-      node: facts.map(([name, value]) => `${name} ${value}`).join(", ") || emptyCell,
+      node: facts.map(([name, value]) => `${name} ${plainText(value)}`).join(", ") || emptyCell,
       findings: [
         { level: severity === "critical" ? "degraded" : "note", message: title, subject: { kind, key, node } },
       ],

@@ -2,6 +2,7 @@ import { type LargestFiles } from "#cluster/machine/ops/facts/largest-files.ts";
 import { valueIfKnown, type Observed } from "#core/cluster/fact.ts";
 import type { FileSystem } from "#cluster/machine/ops/facts/file-systems.ts";
 import { formatSize } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
 import type { Cluster, Node } from "#core/cluster/cluster.ts";
 import { findLargerPlan, formatStorage } from "#core/cluster/wanted-size.ts";
@@ -68,13 +69,13 @@ function addHelp(
   const inspect = { command: `/inspect disk ${name} ${node.name}`, label: "Show what is large" };
   if (path === mountPoint) {
     const next = suggestScaling(name, node, formatStorage(storageMb * 2).replace(" ", ""));
-    return { ...alert, text: `${alert.text} Sites then cannot save files.`, next, more: [inspect] };
+    return { ...alert, text: compose`${alert.text} Sites then cannot save files.`, next, more: [inspect] };
   }
   const large = (largest?.entries ?? []).filter(({ kind }) => kind !== "file").toSorted((a, b) => b.bytes - a.bytes);
   const named = large.slice(0, 3).map((one) => `${one.path} ${formatSize(one.bytes)}`);
   return {
     ...alert,
-    text: `${alert.text} ${consequences[node.role]}`,
+    text: compose`${alert.text} ${consequences[node.role]}`,
     facts: [
       ...(named.length > 0 && path === "/" ? [["largest", named.join(", ")] as const] : []),
       ...(alert.facts ?? []),

@@ -1,5 +1,6 @@
 import { formatDuration } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
 import { causeOfLoss, isAboutPages, isConsequence } from "./consequences.ts";
 import { hasTrait, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { createAlert, type Alert } from "#cluster/observation/alert.ts";
@@ -101,14 +102,14 @@ function weighOwnAlert(
     return {
       ...alert,
       severity: "warning",
-      text: `${alert.text} People are called if an outage lasts, or if ${node.name} is still away ${until}.`,
+      text: compose`${alert.text} People are called if an outage lasts, or if ${node.name} is still away ${until}.`,
     };
   }
   const isSeen = queryWitnesses(observation, { node }).isSeen === true;
   // The peer still sees the node, so the pair works, although Nonet cannot reach that node.
   if (isSeen) return alert;
   if (isServed !== true) return { ...alert, severity: "critical" };
-  return { ...alert, severity: "critical", text: `${alert.text} Nobody has brought it back.` };
+  return { ...alert, severity: "critical", text: compose`${alert.text} Nobody has brought it back.` };
 }
 
 /**

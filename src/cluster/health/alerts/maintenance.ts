@@ -2,8 +2,10 @@ import { pairRoles, type PairRole } from "#core/cluster/blueprint.ts";
 import type { CloudAnnouncements, CloudMaintenance, CloudNotification } from "#core/cluster/cloud-announcements.ts";
 import { isOnlyEntrance, type Cluster, type Node } from "#core/cluster/cluster.ts";
 import type { Observed } from "#core/cluster/fact.ts";
-import { formatDateTime, joinWithAnd, toSingleLine } from "#core/util/format.ts";
+import { joinWithAnd, toSingleLine } from "#core/util/format.ts";
 import { hourMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import {
   createAlert,
   checkObserved,
@@ -67,7 +69,7 @@ function toAlert(cluster: Cluster, node: Node, { type, started, at, reason }: Cl
       severity: started || at === null || at - now < soonMs ? "warning" : "info",
       title: `Linode ${what} ${name} ${when}`,
       text: describeEffect(cluster, node, type),
-      facts: [...(at === null ? [] : [["when", formatDateTime(at)] as const]), ["reason", toSingleLine(reason)]],
+      facts: [...(at === null ? [] : [["when", asDateTime(at)] as const]), ["reason", toSingleLine(reason)]],
     },
   );
 }
@@ -99,7 +101,7 @@ function checkPair(role: PairRole, planned: readonly PlannedMaintenance[]): Aler
     {
       title: `Linode has scheduled maintenance on ${joinWithAnd(both.map(({ node }) => node.name))} at about the same time`,
       facts: both.flatMap(({ node, maintenance }) =>
-        maintenance.at === null ? [] : [[node.name, formatDateTime(maintenance.at)] as const],
+        maintenance.at === null ? [] : [[node.name, asDateTime(maintenance.at)] as const],
       ),
     },
   );
@@ -127,7 +129,7 @@ function checkNotification(
     {
       severity: severities[severity],
       title: `Linode announces${about === null ? "" : ` for ${about}`}: ${toSingleLine(message)}`,
-      facts: at === null ? [] : [["when", `${formatDateTime(at)}, ${formatTimeUntil(at, now)}`]],
+      facts: at === null ? [] : [["when", compose`${asDateTime(at)}, ${formatTimeUntil(at, now)}`]],
     },
   );
 }

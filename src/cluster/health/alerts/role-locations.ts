@@ -4,7 +4,9 @@ import { activeRoleLabels } from "#cluster/pair/checks/movable-resources.ts";
 import { pairRoles, peerOf, type PairRole, type Node, isDrained } from "#core/cluster/cluster.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";
 import type { ChangingRun } from "#core/monitoring/monitoring.ts";
-import { formatDuration, formatUtcTime } from "#core/util/format.ts";
+import { formatDuration } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import { formatFencing } from "#cluster/pair/ops/facts/pacemaker-status.ts";
 import {
   observationsOfRole,
@@ -163,7 +165,7 @@ function failoverAlert(
     text: describeFailover(from, to, { off, fenced: fenced !== undefined }),
     facts: [
       ["before", from],
-      ["now", `${to}, since ${formatUtcTime(at)}`],
+      ["now", compose`${to}, since ${asTime(at)}`],
       ["address", `${address}, ${describeLocation(observation, role, address)}`],
       ...(last === undefined
         ? []

@@ -9,6 +9,7 @@ import {
   type ClusterObservation,
   type NodeObservation,
 } from "#cluster/observation/observation.ts";
+import { toPlain } from "#core/util/text.ts";
 
 /** What visitors get, as a sentence without its full stop. */
 export function describeSite(observation: ClusterObservation): string {
@@ -46,5 +47,5 @@ export function findCause(
   observation: ClusterObservation,
 ): { readonly title: string; readonly text: string } | undefined {
   const alerts = [...checkConsistency(observation).alerts, ...checkObservedDisks(observation).alerts];
-  return sortByCause(alerts.filter(({ severity }) => severity !== "info"))[0];
+  return toPlain(sortByCause(alerts.filter(({ severity }) => severity !== "info"))[0]);
 }

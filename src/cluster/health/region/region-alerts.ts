@@ -1,8 +1,10 @@
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { docsPath } from "#core/command/command-line.ts";
 import { isUnanswered } from "#core/monitoring/site-health.ts";
-import { formatDuration, formatUtcTime, joinWithAnd } from "#core/util/format.ts";
+import { formatDuration, joinWithAnd } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose, type Text } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import { createAlert, type Alert } from "#cluster/observation/alert.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import { judgeRegion, listAdminProbes, type RegionVerdict } from "./judge-region.ts";
@@ -74,14 +76,14 @@ function describeProvider({ provider }: RegionView): string {
   return `machines: ${joinWithAnd(states)}${hasOutage ? "; it reports an outage of the region" : ""}`;
 }
 
-function describeBackups({ backups }: RegionView, now: number): string {
+function describeBackups({ backups }: RegionView, now: number): Text {
   if (backups === null) return "none";
   if (backups.databases == null && backups.files == null)
     return "of unknown age; the plan of a failover reads it from the buckets";
   const formatAge = (at: number) => formatDuration(Math.max(1, Math.ceil((now - at) / minuteMs)) * minuteMs);
   const describe = (at: number | null | undefined) =>
-    at == null ? "of unknown age" : `up to ${formatUtcTime(at)} (${formatAge(at)} ago)`;
-  return `databases ${describe(backups.databases)}, files ${describe(backups.files)}, when last checked`;
+    at == null ? "of unknown age" : compose`up to ${asTime(at)} (${formatAge(at)} ago)`;
+  return compose`databases ${describe(backups.databases)}, files ${describe(backups.files)}, when last checked`;
 }
 
 /** The alert about a region failover that is under way, or that has stopped before the sites were restored. */

@@ -4,7 +4,7 @@ import type { LabInUse } from "#test/harness/lab/in-use/lab-in-use.ts";
 import { runOf } from "#test/harness/lab/killed-bot.ts";
 import { submit } from "#chat/console/client.ts";
 import { machineOwner } from "#config/state-dir.ts";
-import type { Card } from "#core/cards/card.ts";
+import type { PlainCard } from "#core/cards/card.ts";
 import { createOperator, happens, underLoad, type Operator } from "./under-load.ts";
 
 const isRunning = ({ says }: Operator) => says("/runs list demo", '"state":"running"');
@@ -65,14 +65,14 @@ export const failOverWithKills = underLoad(async ({ lab, harness }) => {
   let run: string | null = null;
   for (;;) {
     let restart = undefined as Promise<void> | undefined;
-    const card = ({ checklist, facts }: Card): void => {
+    const card = ({ checklist, facts }: PlainCard): void => {
       const step = checklist.find(({ state, title }) => state === "running" && !steps.has(title));
       run ??= runOf(facts);
       if (step === undefined || run === null || restart !== undefined) return;
       steps.add(step.title);
       restart = lab.restart();
     };
-    const ask = ({ question }: Card) => Promise.resolve(question?.approveWith ?? null);
+    const ask = ({ question }: PlainCard) => Promise.resolve(question?.approveWith ?? null);
     const command = steps.size === 0 ? "/failover db demo" : `/runs show ${String(run)}`;
     const ended = await submit(harness.socket, command, machineOwner, { card, ask }).catch(() => undefined);
     if (restart === undefined) {

@@ -8,6 +8,7 @@ import type { Card } from "#core/cards/card.ts";
 import { typeKilled } from "#test/scenarios/shared/kills.ts";
 import { happens, underLoad, type Checks, type Operator } from "./under-load.ts";
 import { waitForTwoCopies } from "./under-writers.ts";
+import { plainText } from "#core/util/text.ts";
 
 const repair = "/repair standby demo";
 /** Some ways leave a foreign key from one of these databases to the other. */
@@ -103,7 +104,7 @@ export const killEachStep = underLoad(async (operator) => {
     const standby = await breakStandby(operator, sql);
     await operator.lab.restart(async () => {
       const { result, steps } = await typeKilled(operator.harness.socket, repair);
-      report(`${kind}, killed in ${steps.length} steps: ${result.verdict}`);
+      report(`${kind}, killed in ${steps.length} steps: ${plainText(result.verdict)}`);
       checks[`${kind} succeeds`] = result.ok;
     });
     checks[`${kind} ends with equal copies`] = await isRepaired(operator, standby);

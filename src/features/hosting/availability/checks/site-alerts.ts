@@ -5,8 +5,9 @@ import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { PastRun } from "#core/monitoring/availability.ts";
 import { nameSites, statusPageName, type SiteHealth } from "#core/monitoring/site-health.ts";
 import type { Services } from "#core/run/services.ts";
-import { formatUtcTime } from "#core/util/format.ts";
 import { dayMs } from "#core/util/time-units.ts";
+import { compose, joinText, type Text } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import { findLastChange } from "../explanations.ts";
 
 /** Runs that take all sites away for as long as they last. */
@@ -125,15 +126,15 @@ const reportServer = (cluster: string, node: string, failures: readonly ServerFa
     },
   );
 
-function explainServer(failures: readonly ServerFailure[]): string {
+function explainServer(failures: readonly ServerFailure[]): Text {
   const ejected = failures.filter(({ ejectedAt }) => ejectedAt !== undefined);
   const [first] = ejected;
   if (first?.ejectedAt === undefined)
     return `The health check fails there (${failures[0]?.failure}), and passes on another web server.`;
-  return (
-    `The load balancer ejected it for ${first.site} at ${formatUtcTime(first.ejectedAt)}: ${first.failure}. ` +
-    `Visitors of ${nameSites(ejected)} go to the other web servers, if those can take them, until it serves well again.`
-  );
+  return joinText([
+    compose`The load balancer ejected it for ${first.site} at ${asTime(first.ejectedAt)}: ${first.failure}.`,
+    `Visitors of ${nameSites(ejected)} go to the other web servers, if those can take them, until it serves well again.`,
+  ]);
 }
 
 function addLastChange(alert: Alert, runs: readonly PastRun[], onset: number): Alert {
@@ -141,7 +142,7 @@ function addLastChange(alert: Alert, runs: readonly PastRun[], onset: number): A
     runs.filter(({ from, to }) => from <= onset && to >= onset - dayMs),
     alert.site,
   );
-  const change = run === undefined ? "none by Nonet in the day before" : `${run.command} at ${formatUtcTime(run.from)}`;
+  const change = run === undefined ? "none by Nonet in the day before" : compose`${run.command} at ${asTime(run.from)}`;
   return { ...alert, facts: [["last change", change]] };
 }
 

@@ -3,6 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import { setTimeout } from "node:timers/promises";
 import type { RunEventBody } from "#core/run/run-events.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { toPlain } from "#core/util/text.ts";
 import { report, type TrialLab } from "#test/harness/lab/open-lab.ts";
 
 /** The events of each run of a site's command that was started since then, by its site. */
@@ -42,9 +43,11 @@ export async function killAtEachStep(
       const failures = others
         .map(findEnd)
         .flatMap((other) =>
-          other?.result?.ok === true ? [] : `; beside it: ${other?.result?.verdict ?? other?.failure?.message}`,
+          other?.result?.ok === true
+            ? []
+            : `; beside it: ${toPlain(other?.result?.verdict ?? other?.failure?.message)}`,
         );
-      const said = `${command}, through ${seen.size} steps with a killed bot: ${ok ? "done" : "failed"}: ${verdict}${failures.join("")}`;
+      const said = `${command}, through ${seen.size} steps with a killed bot: ${ok ? "done" : "failed"}: ${toPlain(verdict)}${failures.join("")}`;
       report(said);
       await typingBeside;
       return { ...(await typing), said, ok: ok && seen.size > 0 && failures.length === 0, data, text, next };

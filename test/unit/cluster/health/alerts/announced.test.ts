@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { CloudAnnouncements } from "#core/cluster/cloud-announcements.ts";
 import { notObserved, type Observed } from "#core/cluster/fact.ts";
 import { hourMs } from "#core/util/time-units.ts";
+import { plainText } from "#core/util/text.ts";
 import type { NagiosCheck, NagiosState } from "#cluster/admin/ops/facts/nagios.ts";
 import type { DetailedCheckResult } from "#cluster/observation/alert.ts";
 import { checkApiTokens } from "#cluster/health/alerts/api-tokens.ts";
@@ -99,7 +100,7 @@ describe("what Linode announces", () => {
     ["power_off_on", true],
   ])("%s takes a node away: %s", (type, isDown) => {
     const { alerts } = of({ maintenance: [work("web1", 2, { type }), work("db1", 2, { type })] });
-    expect(alerts.map(({ text }) => /down|failover/.test(text))).toEqual([isDown, isDown]);
+    expect(alerts.map(({ text }) => /down|failover/.test(plainText(text)))).toEqual([isDown, isDown]);
   });
   it("is worst when nobody is left to take over", () => {
     expect(keys(of({ maintenance: [work("lb1", 5), work("lb2", 6)] }))).toEqual([
