@@ -61,19 +61,31 @@ test("tells the page at once when something changes", async () => {
 
 const browser = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find(existsSync);
 
-test.skipIf(browser === undefined)("a browser shows messages, and what the bot did wrong", { tags: "ci" }, async () => {
-  const discord = await discordFor();
-  await post(restFor(discord), { content: "the card" });
-  discord.problems.push("something that Discord drops");
-  // Loading it takes longer than all other tests here.
-  const { chromium } = await import("playwright-core");
-  await using chrome = await chromium.launch({ executablePath: browser ?? "", args: ["--no-sandbox"] });
-  const page = await chrome.newPage();
-  const errors: string[] = [];
-  page.on("pageerror", (error) => errors.push(error.message));
-  await page.goto(`${discord.url}/?as=${ids.alice}&in=${ids.ops}`);
-  await page.getByText("the card").waitFor();
-  await page.getByText("1 wrong").click();
-  await page.getByText("something that Discord drops").waitFor();
-  expect(errors).toEqual([]);
-});
+test.skipIf(browser === undefined)(
+  "a browser shows messages and problems, also after failed requests",
+  { tags: "ci" },
+  async () => {
+    const discord = await discordFor();
+    await post(restFor(discord), { content: "the card" });
+    discord.problems.push("something that Discord drops");
+    // Loading it takes longer than all other tests here.
+    const { chromium } = await import("playwright-core");
+    await using chrome = await chromium.launch({ executablePath: browser ?? "", args: ["--no-sandbox"] });
+    const page = await chrome.newPage();
+    const errors: string[] = [];
+    page.on("pageerror", (error) => errors.push(error.message));
+    await page.route("**/page/events", (route) => route.fulfill({ status: 502 }), { times: 1 });
+    await page.route("**/page/state?*", (route) => route.abort(), { times: 2 });
+    await page.route("**/page/act", (route) => route.abort(), { times: 1 });
+    await page.goto(`${discord.url}/?as=${ids.alice}&in=${ids.ops}`);
+    await page.getByText("the card").waitFor();
+    await page.getByText("1 wrong").click();
+    await page.getByText("something that Discord drops").waitFor();
+    const box = page.getByRole("textbox", { name: "Message" });
+    await box.fill("/cluster build demo");
+    await box.press("Enter");
+    await page.getByText("That could not be sent.").waitFor();
+    expect(await box.inputValue()).toBe("/cluster build demo");
+    expect(errors).toEqual([]);
+  },
+);

@@ -86,3 +86,25 @@ test.skipIf(browser === undefined)(
     expect([slack.problems, complaints]).toEqual([[], []]);
   },
 );
+
+test.skipIf(browser === undefined)(
+  "the page goes on after requests have failed, and keeps what was typed",
+  async () => {
+    await using slack = await openFakeSlack({ clock: new TestClock() });
+    await using chrome = await chromium.launch({ executablePath: browser ?? "", args: ["--no-sandbox"] });
+    const page = await chrome.newPage();
+    await page.route("**/page/changes", (route) => route.fulfill({ status: 502 }), { times: 1 });
+    await page.route("**/page/frames?*", (route) => route.abort(), { times: 1 });
+    await page.route("**/page/act", (route) => route.fulfill({ status: 502 }), { times: 1 });
+    await page.goto(`${slack.url}/?who=U0ALICE&at=C0OPS`);
+    await page.getByRole("heading", { name: "# ops" }).waitFor();
+
+    const box = page.getByLabel("Message");
+    await box.fill("good morning");
+    await box.press("Enter");
+    await page.getByText("We had some trouble connecting.").waitFor();
+    expect(await box.inputValue()).toBe("good morning");
+    await box.press("Enter");
+    await page.locator("#main").getByText("good morning").waitFor();
+  },
+);

@@ -1,5 +1,5 @@
 import { startComposer } from "./composer.js";
-import { act, h } from "./dom.js";
+import { act, h, request } from "./dom.js";
 import { drawMessages, followMessages } from "./messages.js";
 import { showModal } from "./modal.js";
 
@@ -19,6 +19,9 @@ const context = {
 /** Of several requests under way, the last one counts. */
 let asked = 0;
 let answered = 0;
+
+/** Milliseconds before a request that failed is made again. */
+const retryMs = 1000;
 
 function look(as, channel) {
   Object.assign(context, { as, in: channel });
@@ -78,8 +81,12 @@ function drawPending({ pending, now }) {
 async function refresh() {
   asked += 1;
   const turn = asked;
-  const answer = await fetch(`page/state?as=${context.as}&in=${context.in}`);
-  const state = await answer.json();
+  const answer = await request(`page/state?as=${context.as}&in=${context.in}`);
+  if (!answer?.ok) {
+    if (turn === asked) setTimeout(() => void refresh(), retryMs);
+    return;
+  }
+  const state = answer.body;
   if (turn < answered) return;
   answered = turn;
   const { commands, channels, users, roles, messages, modals } = state;
@@ -113,4 +120,11 @@ at("modal").addEventListener("cancel", (event) => {
   event.preventDefault();
   void act(context, { kind: "dismiss", opener: event.target.dataset.opener });
 });
-new EventSource("page/events").addEventListener("message", () => void refresh());
+
+function listen() {
+  const changes = new EventSource("page/events");
+  changes.addEventListener("message", () => void refresh());
+  // Browsers connect again by themselves, but not after an answer with an error.
+  changes.addEventListener("error", () => changes.readyState === EventSource.CLOSED && setTimeout(listen, retryMs));
+}
+listen();

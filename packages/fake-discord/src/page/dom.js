@@ -12,12 +12,24 @@ export function h(name, properties = {}, ...children) {
   return element;
 }
 
+/** Milliseconds after which a request without an answer counts as failed. */
+const patienceMs = 20_000;
+
+/** Resolves to the answer of the stand-in, or to null if none came that can be read. */
+export async function request(path, options = {}) {
+  try {
+    const answer = await fetch(path, { ...options, signal: AbortSignal.timeout(patienceMs) });
+    return { ok: answer.ok, body: await answer.json() };
+  } catch {
+    return null;
+  }
+}
+
 /** Does something as the chosen person; resolves to the answer, or to null after the refusal was shown. */
 export async function act(context, deed) {
   const body = JSON.stringify({ as: context.as, in: context.in, ...deed });
-  const answer = await fetch("page/act", { method: "POST", headers: { "content-type": "application/json" }, body });
-  const told = await answer.json();
-  if (answer.ok) return told;
-  context.notice(told.message);
+  const answer = await request("page/act", { method: "POST", headers: { "content-type": "application/json" }, body });
+  if (answer?.ok) return answer.body;
+  context.notice(answer?.body.message ?? "That could not be sent. Try again.");
   return null;
 }

@@ -17,6 +17,10 @@ window.addEventListener("message", ({ origin, data }) => {
   box.focus();
 });
 
+/** Milliseconds before a request that failed is made again, and after which one without an answer counts as failed. */
+const retryMs = 1000;
+const patienceMs = 20_000;
+
 let busy = false;
 let again = false;
 const shown = {};
@@ -63,22 +67,32 @@ function showAnswer() {
   answer = latest?.dataset.ts ?? "";
 }
 
+async function request(path, options = {}) {
+  const response = await fetch(path, { ...options, signal: AbortSignal.timeout(patienceMs) });
+  if (!response.ok) throw new Error(`${path} was answered with status ${response.status}.`);
+  return response.json();
+}
+
 async function refresh() {
   if (busy) {
     again = true;
     return;
   }
   busy = true;
-  const response = await fetch(`/page/frames?${new URLSearchParams(look)}`);
-  const frames = await response.json();
-  for (const id of ["channels", "title", "main", "thread", "modal"]) put(id, frames[id]);
-  $("side").hidden = look.thread === "";
-  showAnswer();
-  $("composer").hidden = look.at === "home";
+  try {
+    const frames = await request(`/page/frames?${new URLSearchParams(look)}`);
+    for (const id of ["channels", "title", "main", "thread", "modal"]) put(id, frames[id]);
+    $("side").hidden = look.thread === "";
+    showAnswer();
+    $("composer").hidden = look.at === "home";
+  } catch {
+    await new Promise((resolve) => setTimeout(resolve, retryMs));
+    again = true;
+  }
   busy = false;
   if (again) {
     again = false;
-    await refresh();
+    void refresh();
   }
 }
 
@@ -90,20 +104,37 @@ function go(change) {
 }
 
 let hiding;
+function showToast(text) {
+  $("toast").textContent = text;
+  $("toast").hidden = false;
+  clearTimeout(hiding);
+  hiding = setTimeout(() => ($("toast").hidden = true), 6000);
+}
+
+/** Resolves to the outcome, or to null if the stand-in could not be reached. */
 async function act(what) {
   const body = JSON.stringify({ who: look.who, at: look.at, ...what });
-  const response = await fetch("/page/act", { method: "POST", headers: { "content-type": "application/json" }, body });
-  const { trouble, errors } = await response.json();
+  const headers = { "content-type": "application/json" };
+  const outcome = await request("/page/act", { method: "POST", headers, body }).catch(() => null);
+  const { trouble, errors } = outcome ?? { trouble: "We had some trouble connecting. Try again?", errors: {} };
   for (const old of document.querySelectorAll(".refused")) old.remove();
   for (const [block, text] of Object.entries(errors)) {
     const note = Object.assign(document.createElement("p"), { className: "refused", textContent: text });
     document.querySelector(`.modal [data-block="${CSS.escape(block)}"]`)?.append(note);
   }
-  if (trouble === null || Object.keys(errors).length > 0) return;
-  $("toast").textContent = trouble;
-  $("toast").hidden = false;
-  clearTimeout(hiding);
-  hiding = setTimeout(() => ($("toast").hidden = true), 6000);
+  // Slackbot answers a refused command in the channel.
+  if (trouble !== null && Object.keys(errors).length === 0 && outcome?.isRefused !== true) showToast(trouble);
+  return outcome;
+}
+
+/** Sends what was typed. A page around this one hears of it, and may help where Slack has refused a command. */
+async function send(box, thread) {
+  const text = box.value.trim();
+  box.value = "";
+  if (text === "") return;
+  const outcome = await act({ do: "type", text, thread });
+  if (outcome === null) box.value ||= text;
+  else if (thread === null) parent.postMessage({ typed: text, isRefused: outcome.isRefused === true }, location.origin);
 }
 
 /** Asks what the app wants to have asked before it hears of a click. */
@@ -165,12 +196,9 @@ document.addEventListener("submit", (event) => {
   event.preventDefault();
   const form = event.target;
   if (form.id === "composer" || form.id === "reply") {
-    const box = form.querySelector("textarea");
-    const text = box.value.trim();
-    box.value = "";
     // The answer comes at the end.
     showLatest($("main"));
-    if (text !== "") void act({ do: "type", text, thread: form.id === "reply" ? look.thread : null });
+    void send(form.querySelector("textarea"), form.id === "reply" ? look.thread : null);
     return;
   }
   const values = {};
@@ -192,4 +220,11 @@ $("who").addEventListener("change", () => go({ who: $("who").value }));
 for (const button of $("confirm").querySelectorAll("button"))
   button.addEventListener("click", () => $("confirm").close(button.value));
 $("leave").addEventListener("click", () => go({ thread: "" }));
-new EventSource("/page/changes").addEventListener("message", () => void refresh());
+
+function listen() {
+  const changes = new EventSource("/page/changes");
+  changes.addEventListener("message", () => void refresh());
+  // Browsers connect again by themselves, but not after an answer with an error.
+  changes.addEventListener("error", () => changes.readyState === EventSource.CLOSED && setTimeout(listen, retryMs));
+}
+listen();

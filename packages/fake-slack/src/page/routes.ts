@@ -113,7 +113,8 @@ export function pageRoutes(slack: FakeSlack): Hono<{ Bindings: HttpBindings }> {
     try {
       const { trouble, delivery } = await carryOut(slack, Act.parse(await context.req.json()));
       const ack = delivery?.ack ?? {};
-      return context.json({ trouble, errors: ack.response_action === "errors" ? ack.errors : {} });
+      const errors = ack.response_action === "errors" ? ack.errors : {};
+      return context.json({ trouble, errors, ...(trouble !== null && delivery === null && { isRefused: true }) });
     } catch (error) {
       return context.json({ trouble: error instanceof Error ? error.message : String(error), errors: {} });
     }
