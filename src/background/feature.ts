@@ -47,6 +47,8 @@ export interface FeatureContext {
 export interface BackgroundJob {
   /** Logged with an error of a visit. */
   readonly failure: string;
+  /** Whether the job watches for an event, and so keeps up with monitoring that checks more often than by default. */
+  readonly isWatching?: true;
   visit(cluster: string): Promise<void>;
 }
 

@@ -19,6 +19,12 @@ import type { Telemetry } from "./telemetry.ts";
 /** Between two visits of a background job. */
 export const visitEveryMs = 30_000;
 
+/** A job that watches for an event visits at least once in so many rounds of monitoring. */
+const roundsPerVisit = 3;
+
+const findPauseMs = ({ isWatching }: BackgroundJob, { watch }: Config): number =>
+  isWatching ? Math.min(visitEveryMs, roundsPerVisit * watch.interval * 1000) : visitEveryMs;
+
 /** Starts what the bot does by itself: monitoring, and the background jobs of the features. */
 export function startBackgroundWork(
   state: State,
@@ -49,7 +55,7 @@ export function startBackgroundWork(
     failure: "The booked runs could not be reviewed.",
     visit: (cluster) => engine.bookings.review(cluster, stopping.signal),
   };
-  const loops = [...jobs, bookings].map((job) => repeatJob(context, job));
+  const loops = [...jobs, bookings].map((job) => repeatJob(context, job, current));
   const monitoring = startMonitorLoop({
     services,
     monitorStore: engine.monitorStore,
@@ -86,7 +92,11 @@ export function startBackgroundWork(
 }
 
 /** Visits each cluster of this instance until the bot stops. No visit waits for another. */
-async function repeatJob({ services, engine, log, signal }: FeatureContext, job: BackgroundJob): Promise<void> {
+async function repeatJob(
+  { services, engine, log, signal }: FeatureContext,
+  job: BackgroundJob,
+  current: () => Config,
+): Promise<void> {
   const report = (error: unknown): void => {
     if (!signal.aborted) log.error({ err: error }, job.failure);
   };
@@ -98,7 +108,7 @@ async function repeatJob({ services, engine, log, signal }: FeatureContext, job:
       .list()
       .then((names) => Promise.all(names.map((name) => startVisit(name).catch(report))))
       .catch(report);
-    await services.clock.sleep(visitEveryMs, signal).catch(() => undefined);
+    await services.clock.sleep(findPauseMs(job, current()), signal).catch(() => undefined);
   }
 }
 

@@ -2,6 +2,7 @@ import type { Cluster } from "#core/cluster/cluster.ts";
 import type { Observed } from "#core/cluster/fact.ts";
 import type { MetricSample } from "#core/monitoring/metric-history.ts";
 import { activeRun, findLastEnd, matchesKeyPrefix, type ChangingRun } from "#core/monitoring/monitoring.ts";
+import type { Services } from "#core/run/services.ts";
 import { mergeResults, type CheckResult } from "#cluster/observation/alert.ts";
 import { activeAlerts } from "#cluster/health/alerts/alert-state.ts";
 import type { MonitorState } from "./monitor-state.ts";
@@ -64,6 +65,18 @@ export function listRechecks(
     .filter((check) => ranAt(check) <= lastEnd)
     .filter(({ keyPrefixes }) => keyPrefixes.some((prefix) => open.some((key) => matchesKeyPrefix(prefix, key))))
     .toSorted((a, b) => ranAt(a) - ranAt(b) || a.everyMs - b.everyMs);
+}
+
+/** The first check whose last result is known to be outdated. One that cannot tell waits for its turn, and reports its error then. */
+export async function findOutdatedCheck(
+  services: Services,
+  cluster: Cluster,
+  checks: readonly PeriodicCheck[],
+  last: CheckStates,
+): Promise<PeriodicCheck | undefined> {
+  for (const check of checks)
+    if (await check.isOutdated?.(services, cluster, last[check.name]?.keep ?? null).catch(() => false)) return check;
+  return undefined;
 }
 
 /** Milliseconds after which a check that failed on a node is due again, at the latest. */

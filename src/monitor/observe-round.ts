@@ -5,7 +5,7 @@ import type { PeriodicCheck } from "#cluster/observation/periodic-check.ts";
 import type { Observed } from "#core/cluster/fact.ts";
 import type { SiteHealth } from "#core/monitoring/site-health.ts";
 import type { BegunRound } from "./begin-round.ts";
-import { listRechecks, nextDueCheck } from "./evaluate-checks.ts";
+import { findOutdatedCheck, listRechecks, nextDueCheck } from "./evaluate-checks.ts";
 import type { CheckRoundContext } from "./monitor-state.ts";
 import { nodesToSkip } from "./node-timeouts.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
@@ -36,7 +36,10 @@ export async function observe(context: CheckRoundContext, round: BegunRound): Pr
   const possible = context.schedules.filter(({ facts, loadFacts }) =>
     resting.every((node) => !wasUnsure && loadFacts === undefined && facts(cluster, node, began).length === 0),
   );
-  const due = listRechecks(possible, before, round.changes)[0] ?? nextDueCheck(possible, before.schedules, began);
+  const due =
+    listRechecks(possible, before, round.changes)[0] ??
+    (await findOutdatedCheck(context.services, cluster, possible, before.schedules)) ??
+    nextDueCheck(possible, before.schedules, began);
   const surveying = context.features.find((feature) => feature.createSiteSurvey !== undefined);
   const survey = await surveying?.createSiteSurvey?.(context, cluster, before.siteHealth);
   const [earlyReply, external, answers, spotted] = await Promise.all([

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { listUnretired } from "#playbooks/region/steps/retire.ts";
 import { createAlert, checkObserved, checkResult, type Alert } from "#cluster/observation/alert.ts";
 import { periodicCheck } from "#cluster/observation/periodic-check.ts";
@@ -31,8 +32,12 @@ export const offerExport = (cluster: string, region: string): Alert =>
 export const exportCheck = periodicCheck({
   name: "retired",
   everyMs: 5 * 60_000,
+  // The run that retires returned machines is apart from the cluster's queue, so monitoring does not see it end.
+  isOutdated: async (services, { blueprint }, before) =>
+    !isDeepStrictEqual(await listExportable(services, blueprint.name), before ?? []),
   readExternal: (services, { blueprint }) => listExportable(services, blueprint.name),
-  evaluate: (_readings, { cluster, external }) => ({
+  evaluate: (_readings, { cluster, before, external }) => ({
+    keep: external.known ? external.value : before,
     results: [
       checkObserved(external, "the retired machines", "retired", ([region]) =>
         checkResult(region === undefined ? null : offerExport(cluster.blueprint.name, region)),

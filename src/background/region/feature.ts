@@ -7,6 +7,8 @@ import { exportCheck } from "./export-check.ts";
 
 /** A machine that has just booted may fail once. One that keeps failing must not fill the list of runs. */
 const longestRetryMs = 10 * minuteMs;
+/** Leaves the first attempt time to end. */
+const shortestRetryMs = minuteMs / 2;
 
 /** Starts the retirement of old machines as soon as one of them answers. */
 function createRetirementJob({ services, engine, signal }: FeatureContext): BackgroundJob["visit"] {
@@ -21,7 +23,8 @@ function createRetirementJob({ services, engine, signal }: FeatureContext): Back
       const returned = cluster === undefined ? [] : await listReachable({ services, signal }, cluster, due);
       for (const { linodeId } of returned) {
         const count = attempts.get(linodeId)?.count ?? 0;
-        attempts.set(linodeId, { count: count + 1, retryAt: now + Math.min(count * minuteMs, longestRetryMs) });
+        const pauseMs = Math.min(Math.max(count * minuteMs, shortestRetryMs), longestRetryMs);
+        attempts.set(linodeId, { count: count + 1, retryAt: now + pauseMs });
       }
       if (returned.length > 0) await engine.start(retireReturnedMachines, { cluster: name }, "nonet");
     }
@@ -33,6 +36,7 @@ export const retirement: Feature = {
   checks: [exportCheck],
   createBackgroundJob: (context) => ({
     failure: "The old machines of a cluster could not be retired.",
+    isWatching: true,
     visit: createRetirementJob(context),
   }),
 };

@@ -56,6 +56,11 @@ export interface PeriodicCheck {
    * over the others.
    */
   readonly longestGapMs?: number;
+  /**
+   * Whether the bot's store has news since the check kept `before`, so that it is due at once. Every round asks this, so it must
+   * be cheap.
+   */
+  readonly isOutdated?: (services: Services, cluster: Cluster, before: unknown) => Promise<boolean>;
   /** Queries Linode or the bot's store, in parallel to the nodes. */
   readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<unknown>;
   /** Facts to read from a node; none when the check does not apply to it. */

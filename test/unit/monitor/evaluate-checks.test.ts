@@ -1,7 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { nextDueCheck } from "#monitor/evaluate-checks.ts";
+import { evaluateChecks, findOutdatedCheck, nextDueCheck } from "#monitor/evaluate-checks.ts";
 import type { CheckStates } from "#cluster/observation/periodic-check.ts";
 import { listPeriodicChecks } from "#monitor/periodic-checks.ts";
+import type { Generation } from "#core/cluster/generation.ts";
+import type { Services } from "#core/run/services.ts";
+import { aCluster } from "#test/harness/fixtures/cluster.ts";
 import { features } from "#bot/features.ts";
 
 const periodicChecks = listPeriodicChecks(features);
@@ -37,4 +40,23 @@ describe.each([
     const taken = new Set(takeTurns(seconds, lastAt).map(({ name }) => name));
     expect(names.filter((name) => !taken.has(name))).toEqual([]);
   });
+});
+
+test("the check of retired machines is due once when they are back, however recently it ran", async () => {
+  const cluster = aCluster();
+  const { blueprint } = cluster;
+  const generations: Generation[] = [];
+  const services = { clusters: { generations: { list: () => Promise.resolve(generations) } } } as unknown as Services;
+  const last: CheckStates = Object.fromEntries(names.map((name) => [name, { at: start, keep: null }]));
+  expect(await findOutdatedCheck(services, cluster, periodicChecks, last)).toBeUndefined();
+
+  // No machine of this generation is left to be retired.
+  const inventory = { cluster: blueprint.name, nodes: {}, publicAddress: null };
+  generations.push({ state: "retired", blueprint, inventory, recoveryPoint: { databases: 1, position: "", files: 1 } });
+  const due = await findOutdatedCheck(services, cluster, periodicChecks, last);
+  const external = { known: true, value: [blueprint.regions.cluster] } as const;
+  const input = { cluster, now: start, last, external, unreachable: [], isExplained: false };
+  const { result, schedules } = evaluateChecks(periodicChecks, due, [], input);
+  expect(result.alerts.map(({ key }) => key)).toEqual(["retired writes"]);
+  expect(await findOutdatedCheck(services, cluster, periodicChecks, schedules)).toBeUndefined();
 });
