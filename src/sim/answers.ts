@@ -13,7 +13,6 @@ import type { ArchiveRequest } from "#features/hosting/import/ops/facts/archive-
 import type { TrafficQuery } from "#features/hosting/traffic/ops/facts/site-logs.ts";
 import { balancerConfPath } from "#cluster/balancer/ops/facts/nginx-upstreams.ts";
 import type { NewestBackups } from "#features/backups/ops/facts/newest-backups.ts";
-import type { RestoredPoint } from "#features/backups/ops/restored-databases.ts";
 import { trialName } from "#roles/trial-machine.ts";
 import { machineFacts } from "./machine-facts.ts";
 import { listeningOn, scanPorts, sourceFor, type ScanTarget } from "./ports.ts";
@@ -53,7 +52,7 @@ import { readLoad } from "./load.ts";
 import { sampleAnswers, trafficAt } from "./traffic.ts";
 import { programAnswers } from "./site-commands.ts";
 import { usageFacts } from "./usage.ts";
-import { formatPosition, transactionsOf } from "./transactions.ts";
+import { readRestoredBackupStart, readRestoredPoint } from "./restore.ts";
 
 /** Route servers open no session until an address is shared. */
 const hasBgpSessions = (simulated: SimulatedCluster, node: string): boolean =>
@@ -135,16 +134,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "remaining databases": () => [],
   "site look": (_simulated, _node, query) => readArchive(query as ArchiveRequest),
   "newest backups": (): NewestBackups => ({ databases: secondsNow(), files: secondsNow() }),
-  "restored point": (simulated, { name }): RestoredPoint => {
-    const [{ moment } = {}] = statesOf(simulated, name, "restored databases");
-    const at = typeof moment === "number" ? moment : secondsNow();
-    const position = formatPosition(transactionsOf(simulated));
-    return { id: "simulated", moment: "counted", until: at, position, copied: at, tables: 1, differences: [] };
-  },
-  "restored backup start": (simulated, { name }) => {
-    const [{ moment } = {}] = statesOf(simulated, name, "restored storage");
-    return typeof moment === "number" ? moment : secondsNow();
-  },
+  "restored point": readRestoredPoint,
+  "restored backup start": readRestoredBackupStart,
   "database then": () => "0",
   "restored tables": () => ["wp_options", "wp_posts"],
   "site task": (simulated, node, query) => taskResult(simulated, node.name, String(query)),

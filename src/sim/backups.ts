@@ -1,18 +1,54 @@
+import { nodesWith } from "#core/cluster/cluster.ts";
 import { backupSettings } from "#features/backups/ops/backup-files.ts";
 import type { BackupNote, BackupNotes } from "#features/backups/ops/facts/backup-notes.ts";
 import type { LaterTransactions } from "#features/backups/ops/later-writes.ts";
 import type { SimulatedFact } from "./cluster-facts.ts";
-import { activeNodeOf, isRunning, statesOf, textOf, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
+import {
+  activeNodeOf,
+  isRunning,
+  setState,
+  statesOf,
+  statesOfRole,
+  textOf,
+  type NodeState,
+  type SimulatedCluster,
+} from "./cluster-state.ts";
 import { historyOf } from "./history.ts";
-import { transactionsOf } from "./transactions.ts";
+import { transactionsOf, type Transactions } from "./transactions.ts";
 
 /** When each simulated node was first asked for its backups; seconds since 1970. */
 const beginnings = new WeakMap<NodeState, number>();
 
-/** A job that ended at its last turn or when a run asked for it, and always well. */
-function noteAt(now: number, everySeconds: number, since: number, asked = 0): BackupNote {
-  const at = Math.max(since, now - (now % everySeconds), asked);
-  return { at, problem: null, until: at, since, stretches: [[since, at]] };
+/** A backup that is in the buckets. */
+export interface UploadedBackup {
+  readonly kind: "databases" | "files";
+  /** It has all that was written before this second since 1970. */
+  readonly until: number;
+  readonly transactions: Transactions;
+}
+
+const roleOf = { databases: "db", files: "nfs" } as const;
+
+/** Tells the nodes of a backup that was put into the buckets for them. From then on, they make none by the clock. */
+export function recordUpload(simulated: SimulatedCluster, kind: UploadedBackup["kind"], until: number): void {
+  const backup: UploadedBackup = { kind, until, transactions: transactionsOf(simulated) };
+  for (const { name } of nodesWith(simulated.cluster, roleOf[kind]))
+    setState(simulated, name, "uploaded backup", kind, backup);
+}
+
+/** The second up to which runs have asked for backups, by their states. */
+const findLastRequest = (requests: readonly Record<string, unknown>[]): number =>
+  Math.max(0, ...requests.map(({ until }) => Number(until)));
+
+/** The last uploaded backup, or a later one that a run has asked for; `undefined` if none was uploaded. */
+export function findLatestBackup(
+  simulated: SimulatedCluster,
+  kind: UploadedBackup["kind"],
+): UploadedBackup | undefined {
+  const uploaded = statesOfRole(simulated, roleOf[kind], "uploaded backup")[0] as UploadedBackup | undefined;
+  if (uploaded === undefined) return undefined;
+  const asked = findLastRequest(statesOfRole(simulated, roleOf[kind], "started backup"));
+  return asked > uploaded.until ? { kind, until: asked, transactions: transactionsOf(simulated) } : uploaded;
 }
 
 /** What a node has noted, once a build has given it the settings: as on a real pair, only the one whose turn it is does the work. */
@@ -24,14 +60,17 @@ function notesOf(simulated: SimulatedCluster, name: string, role: string): Backu
   const history = historyOf(simulated);
   const since = history === undefined ? (beginnings.get(states) ?? now) : Math.floor(history.since / 1000);
   beginnings.set(states, since);
-  const asked = Math.max(0, ...statesOf(simulated, name, "started backup").map(({ until }) => Number(until)));
+  const asked = findLastRequest(statesOf(simulated, name, "started backup"));
+  const uploaded = findLatestBackup(simulated, kind)?.until;
+  /** A job that ended at its last turn or when a run asked for it, and always well. */
+  const noteEvery = (seconds: number): BackupNote => {
+    const at = uploaded ?? Math.max(since, now - (now % seconds), asked);
+    return { at, problem: null, until: at, since, stretches: [[since, at]] };
+  };
   const isDue = (job: string) => isRunning(simulated, name, `nonet-backup-${job}.timer`);
-  if (role === "nfs")
-    return activeNodeOf(simulated, "nfs") === name && isDue("files") ? { files: noteAt(now, 900, since, asked) } : {};
+  if (role === "nfs") return activeNodeOf(simulated, "nfs") === name && isDue("files") ? { files: noteEvery(900) } : {};
   const isWriter = activeNodeOf(simulated, "db") === name;
-  return isWriter || !isDue("logs")
-    ? {}
-    : { copies: noteAt(now, 86_400, since, asked), logs: noteAt(now, 300, since, asked) };
+  return isWriter || !isDue("logs") ? {} : { copies: noteEvery(86_400), logs: noteEvery(300) };
 }
 
 /** Counts the transactions after a GTID position. */

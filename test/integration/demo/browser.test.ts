@@ -64,7 +64,7 @@ async function breakAndRepair(visitor: Visitor, [button, shows]: Fault): Promise
   const alerts = visitor.findAlerts().filter({ hasText: shows });
   await alerts.first().waitFor();
   await checkLayout(visitor, `${button} alert`);
-  const [inspect = "", repair = ""] = await page.locator(".command").allInnerTexts();
+  const [inspect = "", repair = ""] = await page.locator("#commands .command").allInnerTexts();
   const diff = await visitor.follow(inspect, async () => {
     await page.getByRole("button", { name: inspect }).click();
     const box = visitor.chat.getByRole("textbox", { name: "Message" });
@@ -95,12 +95,43 @@ async function bookFailover({ chat }: Visitor): Promise<void> {
   await approve.waitFor({ state: "detached" });
 }
 
+/** Slack refuses `/help` before the bot hears of it, so the page leads on. */
+async function askForHelp(visitor: Visitor): Promise<void> {
+  const { page, chat } = visitor;
+  await visitor.switchTo("Slack");
+  const box = chat.getByRole("textbox", { name: "Message" });
+  await box.fill("/help failover");
+  await box.press("Enter");
+  await visitor.findMessages(/\/help is not a valid command/).waitFor();
+  const proposal = page.getByRole("button", { name: "/nonet help failover" });
+  await proposal.waitFor();
+  await checkLayout(visitor, "help");
+  await proposal.click();
+  await expect.poll(() => box.inputValue()).toBe("/nonet help failover");
+  await box.press("Enter");
+  await visitor.findMessages(/\/failover region/).waitFor();
+}
+
+/** A second fault strikes while the first lasts, and a third one cannot. */
+async function overlapFaults(visitor: Visitor): Promise<void> {
+  const { page } = visitor;
+  await page.getByRole("button", { name: "Fill a disk" }).click();
+  await visitor.reach("repair");
+  await page.getByRole("button", { name: "Add a stray firewall rule" }).click();
+  await page.getByText("2 faults at once").waitFor();
+  await page.getByRole("button", { name: "Fill a disk", disabled: true }).click({ force: true });
+  await page.locator("#refusal").getByText("The disk of web2 is full already.").waitFor();
+  await checkLayout(visitor, "two faults");
+  for (const line of await page.locator("#commands .command").allInnerTexts()) await visitor.run(line);
+  await visitor.reach("explore");
+}
+
 async function sendRush(visitor: Visitor): Promise<void> {
   await visitor.page.getByRole("button", { name: "Send a rush of visitors" }).click();
   await visitor.reach("repair");
   await visitor.findAlerts().first().waitFor();
   await checkLayout(visitor, "rush alert");
-  const card = await visitor.run(await visitor.page.locator(".command").innerText());
+  const card = await visitor.run(await visitor.page.locator("#commands .command").innerText());
   await card.locator("img").first().waitFor();
   await checkLayout(visitor, "rush capacity");
   const advice = card.getByRole("button", { name: /\$\d+/ });
@@ -124,6 +155,7 @@ test.skipIf(browserPath === undefined).concurrent.for(walks)(
       expect(await page.locator(".node.planned").count()).toBe(9);
       await page.getByText("are simulated").waitFor();
       await checkLayout(visitor, "welcome");
+      await askForHelp(visitor);
       await takeTurns();
       await expectState(await visitor.run("/cluster build"), "✓");
       await visitor.reach("explore");
@@ -132,6 +164,7 @@ test.skipIf(browserPath === undefined).concurrent.for(walks)(
         await takeTurns();
         await breakAndRepair(visitor, fault);
       }
+      await overlapFaults(visitor);
       await bookFailover(visitor);
       await sendRush(visitor);
       for (const [at, line] of commands.entries()) {

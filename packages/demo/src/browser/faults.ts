@@ -1,7 +1,6 @@
 import { setTimeout } from "node:timers/promises";
-import type { Cloud } from "#core/cluster/cloud.ts";
 import { nodesWith, type Node } from "#core/cluster/cluster.ts";
-import { activeNodeOf, type SimulatedCluster } from "#sim/cluster-state.ts";
+import { activeNodeOf } from "#sim/cluster-state.ts";
 import {
   fillDisk,
   fullDiskOf,
@@ -9,20 +8,13 @@ import {
   insertFirewallRule,
   replicationStopOf,
   stopReplication,
-  takeOver,
 } from "#sim/faults.ts";
+import { historyOf } from "#sim/history.ts";
 import { beginRush, countRequests } from "#sim/traffic.ts";
 import { writeTransactions } from "#sim/transactions.ts";
-import { cutOffRegion, type SimulatedMachines } from "../simulated-access.ts";
+import { cutOffRegion } from "../simulated-access.ts";
 import { clusterName } from "./settings.ts";
-
-/** A simulated cluster with what its provider knows. */
-export interface World {
-  readonly simulated: SimulatedCluster;
-  readonly cloud: Cloud;
-  readonly machines: SimulatedMachines;
-  readonly isOff: (node: Node) => boolean;
-}
+import { isCutOff, isOff, runPacemaker, type World } from "./world.ts";
 
 /** A way to break the cluster. It changes the simulated nodes, and tells Nonet nothing. */
 export interface Fault {
@@ -32,8 +24,12 @@ export interface Fault {
   readonly short: string;
   /** On a node that has it. */
   readonly mark: string;
+  /** Why it cannot be inflicted on a cluster that is built and can be reached, as a sentence. */
+  readonly findObstacle?: (world: World) => string | undefined;
   readonly inflict: (world: World) => Promise<void> | void;
   readonly isOn: (world: World, node: Node) => boolean;
+  /** Whether a node that has it does not answer, so that its other faults cannot show. */
+  readonly silencesNode?: true;
   /** The first words of the key of its alert. */
   readonly alert: (node: string) => string;
   /** The commands that show it, and that end it. */
@@ -54,11 +50,25 @@ function findDatabase({ simulated }: World, which: "active" | "standby"): Node {
   return found;
 }
 
+/** The web server whose disk is filled: the second one, if the cluster still has two. */
+function findWebServer({ simulated }: World): Node {
+  const [first, second = first] = nodesWith(simulated.cluster, "web");
+  if (second === undefined) throw new TypeError("there is no web server");
+  return second;
+}
+
+/** A database keeps the active role while it is off if its peer cannot take over. */
+function describeLostDatabase(world: World): string | undefined {
+  const active = findDatabase(world, "active");
+  return isOff(world, active) ? `No database is active while ${active.name} is off.` : undefined;
+}
+
+const isOverloaded = ({ simulated }: World): boolean => countRequests(simulated, Date.now()).turnedAway > 0;
+
 /** How long simulated Pacemaker takes to miss a node. At once, one check could find both databases active. */
 const takeoverMs = 300;
 
-const inspectReplication = () => `/inspect replication ${clusterName}`;
-const rejoin = (node: string) => `/node rejoin ${clusterName} ${node}`;
+const inspectReplication = (): string => `/inspect replication ${clusterName}`;
 
 export const faults: readonly Fault[] = [
   {
@@ -66,22 +76,29 @@ export const faults: readonly Fault[] = [
     label: "Cut the power of the active database",
     short: "Cut power",
     mark: "off",
+    findObstacle: describeLostDatabase,
     async inflict(world) {
       const context = { signal: AbortSignal.timeout(60_000), report: () => undefined };
       await world.cloud.shutdown(findDatabase(world, "active").linodeId, context);
       await setTimeout(takeoverMs);
-      takeOver(world.simulated, "db");
+      runPacemaker(world);
     },
-    isOn: ({ isOff }, node) => isOff(node),
+    isOn: isOff,
+    silencesNode: true,
     alert: (node) => `node ${node} gone`,
     inspect: inspectReplication,
-    repair: rejoin,
+    repair: (node) => `/node rejoin ${clusterName} ${node}`,
   },
   {
     id: "firewall",
     label: "Add a stray firewall rule",
     short: "Stray rule",
     mark: "stray rule",
+    findObstacle(world) {
+      const { name } = findDatabase(world, "active");
+      const repeated = hasInsertedRule(world.simulated, name) ? `${name} has the rule already.` : undefined;
+      return describeLostDatabase(world) ?? repeated;
+    },
     inflict(world) {
       const rule = "-A INPUT -p tcp -m tcp --dport 3306 -j ACCEPT";
       insertFirewallRule(world.simulated, findDatabase(world, "active").name, rule);
@@ -96,6 +113,12 @@ export const faults: readonly Fault[] = [
     label: "Stop replication",
     short: "Stop replication",
     mark: "stopped",
+    findObstacle(world) {
+      const off = nodesWith(world.simulated.cluster, "db").find((node) => isOff(world, node));
+      if (off !== undefined) return `Nothing replicates while ${off.name} is off.`;
+      const { name } = findDatabase(world, "standby");
+      return replicationStopOf(world.simulated, name) === undefined ? undefined : `It has stopped on ${name} already.`;
+    },
     inflict(world) {
       const error = { code: 1205, text: "Lock wait timeout exceeded; try restarting transaction" };
       stopReplication(world.simulated, findDatabase(world, "standby").name, error);
@@ -112,7 +135,11 @@ export const faults: readonly Fault[] = [
     label: "Fill a disk",
     short: "Fill a disk",
     mark: "disk full",
-    inflict: ({ simulated }) => fillDisk(simulated, "web2", 0.02),
+    findObstacle(world) {
+      const { name } = findWebServer(world);
+      return fullDiskOf(world.simulated, name) === undefined ? undefined : `The disk of ${name} is full already.`;
+    },
+    inflict: (world) => fillDisk(world.simulated, findWebServer(world).name, 0.02),
     isOn: ({ simulated }, { name }) => fullDiskOf(simulated, name) !== undefined,
     alert: (node) => `disk ${node}`,
     inspect: (node) => `/inspect disk ${clusterName} ${node}`,
@@ -123,8 +150,9 @@ export const faults: readonly Fault[] = [
     label: "Send a rush of visitors",
     short: "Send a rush",
     mark: "overloaded",
+    findObstacle: (world) => (isOverloaded(world) ? "The web servers are overloaded already." : undefined),
     inflict: ({ simulated }) => beginRush(simulated),
-    isOn: ({ simulated }, { role }) => role === "web" && countRequests(simulated, Date.now()).turnedAway > 0,
+    isOn: (world, { role }) => role === "web" && isOverloaded(world),
     alert: () => "load",
     inspect: () => `/cluster capacity ${clusterName}`,
   },
@@ -133,8 +161,13 @@ export const faults: readonly Fault[] = [
     label: "Take the region away",
     short: "Lose region",
     mark: "cut off",
-    inflict: ({ machines, simulated }) => void cutOffRegion(machines, simulated),
+    inflict(world) {
+      // The orders since the last backup, which only these machines have.
+      if (describeLostDatabase(world) === undefined) writeTransactions(world.simulated, 12);
+      cutOffRegion(world.machines, world.simulated);
+    },
     isOn: ({ machines }, { linodeId }) => machines.cutOff.has(linodeId),
+    silencesNode: true,
     alert: () => "region",
     inspect: () => `/cluster status ${clusterName}`,
     repair: () => `/failover region ${clusterName}`,
@@ -143,7 +176,10 @@ export const faults: readonly Fault[] = [
       short: "Region back",
       // The region stays away after the cluster has left it.
       lasts: ({ machines }) => machines.cutOff.size > 0,
-      end: ({ machines }) => machines.cutOff.clear(),
+      end(world) {
+        world.machines.cutOff.clear();
+        runPacemaker(world);
+      },
     },
   },
 ];
@@ -151,3 +187,21 @@ export const faults: readonly Fault[] = [
 /** How a fault can be ended now; `undefined` unless it lasts. */
 export const findEnding = (world: World | null, { ending }: Fault): Fault["ending"] =>
   world !== null && ending?.lasts(world) === true ? ending : undefined;
+
+/** Why the button of a fault can do nothing now, as a sentence; `undefined` if it can. */
+export function findObstacle(world: World | null, fault: Fault): string | undefined {
+  if (world === null) return "Build the cluster first.";
+  if (findEnding(world, fault) !== undefined) return undefined;
+  if (isCutOff(world)) return "The region is cut off.";
+  // The history comes with the data, which new machines get last.
+  if (historyOf(world.simulated) === undefined) return "The new machines have no data yet.";
+  return fault.findObstacle?.(world);
+}
+
+/** The faults that show on a node. */
+export function listFaultsOf(world: World, node: Node): Fault[] {
+  const all = faults.filter(({ isOn }) => isOn(world, node));
+  // The loss of the region, which is listed last, also hides that a node is off.
+  const silencing = all.findLast(({ silencesNode }) => silencesNode);
+  return silencing === undefined ? all : [silencing];
+}

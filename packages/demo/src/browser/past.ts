@@ -74,10 +74,13 @@ async function recordPastAlerts(availability: AvailabilityHistory, simulated: Si
 
 /** Gives a new cluster its past, both on its nodes and in the bot's store. */
 export async function addPast(
-  { availability, usage, metricHistory, snapshots }: Parameters<NodeAccess>[0],
+  { availability, usage, metricHistory, snapshots, vault }: Parameters<NodeAccess>[0],
   simulated: SimulatedCluster,
 ): Promise<void> {
   if (historyOf(simulated) !== undefined) return;
+  // A cluster that is being restored gets its past from the backups.
+  const backups = await vault.backups.read(simulated.cluster.blueprint.name);
+  if (backups?.restoring !== undefined || historyOf(simulated) !== undefined) return;
   ensurePast(simulated);
   // Reports begin when a site was added, and the sample data is older.
   await snapshots.keep(simulated.cluster.blueprint.name, siteDatesKind, {});

@@ -51,7 +51,7 @@ export async function runBrowserDemo(): Promise<number> {
   });
   await prompt.run();
   await server.close();
-  await bot.close();
+  await stage.close();
   await environment.remove();
   await Promise.all([chats.slack.close(), chats.discord.close()]);
   return 0;

@@ -6,13 +6,12 @@ import type { AddressInfo } from "node:net";
 import { getRequestListener } from "@hono/node-server";
 import { Hono } from "hono";
 import { mount } from "hono/mount";
-import PQueue from "p-queue";
 import { z } from "zod";
 import { pageRoutes as discordRoutes } from "#packages/fake-discord/src/page.ts";
 import { pageRoutes as slackRoutes } from "#packages/fake-slack/src/page/routes.ts";
 import { channel, visitor, type DemoChats } from "./chats.ts";
 import { readDiscordLine } from "./discord-line.ts";
-import { faults, findEnding } from "./faults.ts";
+import { faults } from "./faults.ts";
 import { caller, type Stage } from "./stage.ts";
 import { describeScene } from "./view.ts";
 
@@ -50,27 +49,16 @@ function addChats(app: Hono, { bot }: Stage, chats: DemoChats): void {
 function createRoutes(stage: Stage, chats: DemoChats): Hono {
   const app = new Hono();
   app.use(async (c, next) => refuseForeignRequest(c.req.raw) ?? next());
-  // Of two clicks, the second sees what the first has done.
-  const clicks = new PQueue({ concurrency: 1 });
   app.get("/", () => serveFile("index.html"));
   app.get("/demo/view", async (c) => c.json(describeScene(await stage.look())));
   app.get("/demo/:file", (c) => serveFile(c.req.param("file")));
-  app.post("/demo/faults/:id", (c) => {
+  app.post("/demo/faults/:id", async (c) => {
     // A foreign page cannot send JSON without a CORS preflight, which is not answered.
     if (c.req.header("content-type") !== "application/json") return c.text("Unsupported Media Type", 415);
     const fault = faults.find(({ id }) => id === c.req.param("id"));
     if (fault === undefined) return c.notFound();
-    return clicks.add(async () => {
-      const scene = await stage.look();
-      const ending = findEnding(scene.world, fault);
-      if (scene.world !== null && ending !== undefined) {
-        ending.end(scene.world);
-        return c.body(null, 204);
-      }
-      if (scene.world === null || !describeScene(scene).canBreak) return c.text("The cluster is not well yet.", 409);
-      await fault.inflict(scene.world);
-      return c.body(null, 204);
-    });
+    const obstacle = await stage.press(fault);
+    return obstacle === undefined ? c.body(null, 204) : c.text(obstacle, 409);
   });
   app.get("/open/console", async (c) => {
     const answer = await stage.bot.api.submit("/console link", caller);

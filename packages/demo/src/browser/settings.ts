@@ -17,8 +17,8 @@ export const clusterName = "prod";
 export const siteName = "shop";
 export const agentName = "assistant";
 
-/** By the name of each periodic check that finds a fault of the demo. */
-const checkSeconds = { firewall: 2, disks: 3, sites: 3 };
+/** By the name of each periodic check that finds a fault of the demo, or its latest backup. */
+export const checkSeconds = { firewall: 2, disks: 3, sites: 3, backups: 4 };
 
 /** The answers to `nonet init`. Simulated nodes can get no certificates. */
 const listChoices = (operator: string): Choices => ({
