@@ -78,7 +78,7 @@ function isOver({ incident, hasUnconfirmed, now }: Situation): boolean {
 /** Whether a new fault is as severe as the card, is the loss of another node, or comes during an outage. */
 function isSerious({ incident, states, card, now }: Situation, urgency: Urgency): boolean {
   if (urgency === "info") return false;
-  if (urgency === "emergency" || card.isDuringOutage === true || incident.news === urgency) return true;
+  if (urgency === "emergency" || card.isDuringOutage === true || incident.news?.severity === urgency) return true;
   const lead = parseAlertKey(incident.key);
   const known = findScope(lead) === "role" ? lead.node : undefined;
   return states.some(({ alert, changedAt }) => alert.kind === "node gone" && alert.node !== known && changedAt === now);
@@ -114,11 +114,11 @@ function findOwnUrgency(
 
 /** `gist` covers what must be shown at once when it changes, and `hash` all that the card says. */
 export function fingerprintCard(card: IncidentCard): { readonly gist: string; readonly hash: string } {
-  const { kind, title, impact, text, diff, next, facts = [], wait, elsewhere } = card;
+  const { kind, title, impact, text, diff, next, more = [], facts = [], wait, elsewhere } = card;
   // The values of facts are kept up to date only where people decide by them whether to go on waiting.
   const shown = wait === null && kind !== "region" ? facts.map(([name]) => name) : facts;
   return {
-    gist: JSON.stringify([wait, next?.command, impact, elsewhere]),
+    gist: JSON.stringify([wait, next?.command, impact, elsewhere, ...more.map(({ command }) => command)]),
     hash: sha256(JSON.stringify([title, impact, text, diff, next?.command, shown])).slice(0, 12),
   };
 }

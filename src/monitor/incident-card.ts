@@ -1,13 +1,15 @@
 import type { Alert } from "#cluster/observation/alert.ts";
 import { isAboutPages, listCauses } from "#cluster/health/alerts/consequences.ts";
-import { findTroubledRole, isSameFinding, findRootCause, type Incident } from "#cluster/health/alerts/incidents.ts";
+import { findTroubledRole, isSameFinding, findRootCause } from "#cluster/health/alerts/incidents.ts";
 import { findWait, type RoleWait } from "#cluster/health/alerts/waits.ts";
-import { findUsualCommand } from "#cluster/health/alerts/next-command.ts";
 import { findWording } from "#cluster/observation/alert-wording.ts";
 import { fitsPhone } from "#core/cards/title-width.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
-import { hasTrait, findScope } from "#core/monitoring/alert-kinds.ts";
+import { findScope } from "#core/monitoring/alert-kinds.ts";
 import { nameSome, pluralize } from "#core/util/format.ts";
+import { findMostPressing, listButtons } from "./card-buttons.ts";
+import { chooseLead } from "./card-lead.ts";
+import type { IncidentState } from "./incident-state.ts";
 import { describeVisitorImpact } from "./visitor-impact.ts";
 
 /** The alert that leads a card, with what the others add to it. */
@@ -25,14 +27,17 @@ export interface IncidentCard extends Alert {
 /** More would push the buttons off a phone's screen. */
 const maxListed = 3;
 
-/** Says what visitors get, the cause, what is waited for, and one next step. */
+/**
+ * Says what visitors get, the cause, what is waited for, and what to do.
+ * @param alerts the open alerts of the incident, causes first
+ */
 export function describeIncident(
   observation: ClusterObservation,
-  incident: Incident,
-  lead: Alert,
-  others: readonly Alert[],
+  incident: IncidentState,
+  alerts: readonly [Alert, ...Alert[]],
 ): IncidentCard {
-  const alerts = [lead, ...others];
+  const { news, lead } = chooseLead(incident, alerts);
+  const others = alerts.filter((alert) => alert !== lead);
   const role = findTroubledRole(incident);
   const wait = role && findWait(observation, role, alerts);
   const cause = findRootCause(incident);
@@ -59,11 +64,20 @@ export function describeIncident(
   const site = findScope(lead) === "visitors" ? undefined : others.find((other) => findScope(other) === "visitors");
   const { name } = observation.cluster.blueprint;
   const withDiff = unrelated.filter(({ diff }) => diff !== undefined);
-  const { next = null, more = [] } = load ?? findMostPressing(lead, alerts, wait);
-  const repairs = withDiff.flatMap((other) => other.next ?? []).filter(({ command }) => command !== next?.command);
+  const pressing = load ?? findMostPressing(observation, alerts, wait);
+  // The results of a fault end with its repair.
+  const faults = [...new Set([pressing, lead, ...unrelated, ...alike])].filter(
+    (alert) => alert === pressing || (load === undefined && listCauses(alert, alerts, "passes").length === 0),
+  );
+  const choices = role !== undefined && others.length > 0 ? [] : (pressing.more ?? []);
+  const [next = null, ...more] = listButtons(name, faults, choices);
   return {
     ...lead,
-    headline: writeHeadline(name, lead, others),
+    headline: writeHeadline(
+      name,
+      news,
+      alerts.filter((alert) => alert !== news),
+    ),
     impact: describeVisitorImpact(
       observation,
       alerts.map((alert) => findWording(alert).visitors),
@@ -76,8 +90,8 @@ export function describeIncident(
       ...(lead.facts ?? []),
       ...(site?.facts ?? []),
     ],
-    next: next ?? findUsualCommand(name, lead),
-    more: role !== undefined && others.length > 0 ? repairs.slice(0, 1) : more,
+    next,
+    more,
     wait: wait?.code ?? null,
   };
 }
@@ -104,14 +118,4 @@ function listTitles(alerts: readonly Alert[]): string {
   const left = alerts.length - maxListed;
   const titles = alerts.slice(0, maxListed).map(({ title }) => title);
   return [...titles, ...(left > 0 ? [`${pluralize(left, "more finding")} in /watch status`] : [])].join("; ");
-}
-
-/** The alert whose command comes first: nothing can be repaired on a node that does not answer. */
-function findMostPressing(lead: Alert, alerts: readonly Alert[], wait: RoleWait | undefined): Alert {
-  if (hasTrait(lead, "splitBrain")) return lead;
-  // Other symptoms than a full disk are repaired on all nodes at once.
-  const needsAll = wait?.code === "drain" || (findScope(lead) === "symptom" && !hasTrait(lead, "diskTrouble"));
-  const gone = alerts.find(({ kind, node }) => kind === "node gone" && (node === lead.node || needsAll));
-  const awaited = alerts.find(({ kind, node }) => kind === "sync waits" && node === gone?.node);
-  return awaited ?? gone ?? alerts.find(({ next }) => next != null) ?? lead;
 }

@@ -15,6 +15,13 @@ import { isWorseNews } from "./worse-news.ts";
 /** A severity, or what is worse than critical: visitors are not served, or data goes apart. */
 export type Urgency = Severity | "emergency";
 
+interface NewFault {
+  /** The key of its first alert. */
+  readonly key: string;
+  /** The keys of the alerts that were open before it. */
+  readonly known: readonly string[];
+}
+
 /** An incident between two check rounds; plain JSON, stored. Times are milliseconds since 1970. */
 export interface IncidentState extends Incident {
   /** That of the alert that leads its card, and so of its notice. */
@@ -24,8 +31,10 @@ export interface IncidentState extends Incident {
   readonly timeline: readonly string[];
   /** Keys of the alerts that its timeline leaves out. */
   readonly omitted?: readonly string[];
-  /** The severity of the worse news that this round has brought. */
-  readonly news: Severity | null;
+  /** The worse news that this round has brought, with the highest severity among its alerts. */
+  readonly news: (NewFault & { readonly severity: Severity }) | null;
+  /** The news for which its present card was posted; absent on its first card. */
+  readonly postedFor?: NewFault;
   /** When visitors were last known to be served. */
   readonly servedAt?: number;
   /** Why an alert ended although nothing was repaired: `alice drained db2`. */
@@ -112,7 +121,7 @@ function isPartOfHealing({ history, since }: IncidentState, alert: Alert, now: n
 }
 
 function addAlert(incident: IncidentState, alert: Alert, now: number, isNews: boolean): IncidentState {
-  const { members, history, timeline, news, omitted = [] } = incident;
+  const { members, history, timeline, omitted = [] } = incident;
   const isMember = members.includes(alert.key);
   const isKnown = history.some(({ key, severity }) => isMember && key === alert.key && severity === alert.severity);
   const isOmitted = !isNews && isPartOfHealing(incident, alert, now);
@@ -126,8 +135,13 @@ function addAlert(incident: IncidentState, alert: Alert, now: number, isNews: bo
       isKnown || isOmitted
         ? timeline
         : [...timeline, formatLine(now, isMember ? `now ${alert.severity}: ${alert.title}` : alert.title)],
-    news: isNews && news !== "critical" ? alert.severity : news,
+    news: isNews ? addNews(incident, alert) : incident.news,
   };
+}
+
+function addNews({ news, members }: IncidentState, { key, severity }: Alert): IncidentState["news"] {
+  if (news === null) return { key, known: members, severity };
+  return severity === "critical" ? { ...news, severity } : news;
 }
 
 const removeMember = (incident: IncidentState, { key }: Alert): IncidentState => ({

@@ -47,33 +47,28 @@ export function listRepairs(observation: ClusterObservation, all: readonly CardO
  * People read the newest card, and press its first button. So each card names the trouble of other roles, and during an outage it
  * first offers what ends that.
  */
-export function relateCards<T extends CardOfIncident>(observation: ClusterObservation, all: readonly T[]): T[] {
+export function relateCard(
+  observation: ClusterObservation,
+  card: IncidentCard,
+  own: CardOfIncident,
+  all: readonly CardOfIncident[],
+): IncidentCard {
   const pressing = sortByPressure(observation, all);
+  const others = pressing.filter((one) => one !== own).flatMap((one) => one.alerts.filter(isAboutRoles));
+  if (others.length === 0 || own.alerts.length === 0) return card;
   const outage = pressing.find((one) => isUnserved(observation, one));
-  return all.map((own) => {
-    const { card, alerts } = own;
-    const others = pressing.filter((one) => one !== own).flatMap((one) => one.alerts.filter(isAboutRoles));
-    if (others.length === 0 || alerts.length === 0) return own;
-    const cause = outage === own ? undefined : outage;
-    const [first] = cause === undefined ? [] : findRepair(cause);
-    // A takeover that is still in time wakes nobody.
-    const isDuringOutage = pressing.some(
-      (one) =>
-        one !== own && isUnserved(observation, one) && one.alerts.some(({ severity }) => severity === "critical"),
-    );
-    const [next = null, ...more] = [first, card.next, ...(card.more ?? [])].filter((one) => one != null);
-    const facts = [["also wrong", summarizeAlerts(others)] as const, ...(card.facts ?? [])];
-    const elsewhere = others.map(({ key }) => key);
-    return {
-      ...own,
-      card: {
-        ...card,
-        facts,
-        next,
-        more: more.filter(({ command }) => command !== next?.command),
-        elsewhere,
-        isDuringOutage,
-      },
-    };
-  });
+  const [first] = outage === undefined || outage === own ? [] : findRepair(outage);
+  // A takeover that is still in time wakes nobody.
+  const isDuringOutage = pressing.some(
+    (one) => one !== own && isUnserved(observation, one) && one.alerts.some(({ severity }) => severity === "critical"),
+  );
+  const [next = null, ...more] = [first, card.next, ...(card.more ?? [])].filter((one) => one != null);
+  return {
+    ...card,
+    facts: [["also wrong", summarizeAlerts(others)], ...(card.facts ?? [])],
+    next,
+    more: more.filter(({ command }) => command !== next?.command),
+    elsewhere: others.map(({ key }) => key),
+    isDuringOutage,
+  };
 }

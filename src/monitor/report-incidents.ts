@@ -22,7 +22,7 @@ import {
 } from "./decide-message.ts";
 import { describeIncident, type IncidentCard } from "./incident-card.ts";
 import { applyTransitions, type IncidentState } from "./incident-state.ts";
-import { listRepairs, relateCards } from "./relate-cards.ts";
+import { listRepairs, relateCard } from "./relate-cards.ts";
 import { describeVisitorImpact } from "./visitor-impact.ts";
 
 /** For the log. `key` is that of the alert which leads the card. */
@@ -35,6 +35,7 @@ export interface ReportedRound extends ConfirmedRound {
 }
 
 interface Report {
+  readonly decision: IncidentDecision;
   /** Absent once it is over. */
   readonly incident?: IncidentState;
   readonly raised?: NoticeInput;
@@ -54,33 +55,29 @@ export function reportIncidents(round: ConfirmedRound): ReportedRound {
     (alert) => findScope(alert) === "role" && memory[alert.key]?.open !== true,
   );
   const unsettled = new Set(unconfirmed.map((alert) => findIncident(alert, incidents, now, unserved)));
-  const cards = incidents.map((incident) => {
+  const all = incidents.map((incident) => {
     const states = incident.members.flatMap((key) => memory[key] ?? []);
     const alerts = states.filter(({ open }) => open).map(({ alert }) => alert);
     return { incident, states, alerts, card: describeCard(observation, incident, states) };
   });
-  const reports = relateCards(observation, cards).map(({ incident, states, card }) => {
-    // A mute holds back the calls of a notice by its key, so the key stays until its alert ends.
-    const keepsKey =
-      states.length === 0 || (incident.members.includes(incident.key) && (muted(incident.key) || muted(card.key)));
-    const key = keepsKey ? incident.key : card.key;
-    const situation = {
-      observation,
-      incident,
-      states,
-      card,
-      isMuted: muted(key),
-      hasUnconfirmed: unsettled.has(incident),
-      now,
-    };
+  const reports = all.map((own) => {
+    const { incident, states } = own;
+    const card = relateCard(observation, own.card, own, all);
+    const isMuted = muted(chooseKey(incident, card, muted));
+    const situation = { observation, incident, states, card, isMuted, hasUnconfirmed: unsettled.has(incident), now };
     const decision = decideMessage(situation);
-    return { decision: { ...decision, key }, ...writeReport(situation, decision, key) };
+    if (decision.reason !== "serious new fault" || incident.news === null)
+      return writeReport(situation, decision, muted);
+    // The new card leads with the news.
+    const renewed = { ...incident, postedFor: incident.news };
+    const newCard = relateCard(observation, describeCard(observation, renewed, states), own, all);
+    return writeReport({ ...situation, incident: renewed, card: newCard }, decision, muted);
   });
   const joined = new Set(incidents.flatMap(({ history }) => (history.length > 1 ? history.map(({ key }) => key) : [])));
   return {
     ...round,
     incidents: reports.flatMap(({ incident }) => incident ?? []),
-    repairs: listRepairs(observation, cards),
+    repairs: listRepairs(observation, all),
     decisions: reports.map(({ decision }) => decision),
     notices: {
       raised: reports.flatMap(({ raised }) => raised ?? []),
@@ -94,11 +91,19 @@ export function reportIncidents(round: ConfirmedRound): ReportedRound {
   };
 }
 
+/** The key of an incident's notice from now on. A mute holds back the calls of a notice by its key, so that stays until its alert ends. */
+function chooseKey({ key, members }: IncidentState, card: IncidentCard, muted: ConfirmedRound["muted"]): string {
+  return members.length === 0 || (members.includes(key) && (muted(key) || muted(card.key))) ? key : card.key;
+}
+
 /** Carries out a decision: the notice to store, and the incident with what its card then says. */
-function writeReport(situation: Situation, { message, reason }: Decision, key: string): Report {
+function writeReport(situation: Situation, decided: Decision, muted: ConfirmedRound["muted"]): Report {
   const { observation, incident, states, card, now } = situation;
-  if (message === "none") return { incident };
-  if (reason === "over") return { resolved: incidentResolution(observation, incident) };
+  const { message, reason } = decided;
+  const key = chooseKey(incident, card, muted);
+  const decision = { ...decided, key };
+  if (message === "none") return { decision, incident };
+  if (reason === "over") return { decision, resolved: incidentResolution(observation, incident) };
 
   const { name } = observation.cluster.blueprint;
   const { shown, since } = incident;
@@ -115,10 +120,10 @@ function writeReport(situation: Situation, { message, reason }: Decision, key: s
     timeline: incident.timeline.slice(lines.length),
     shown: { urgency, wait: card.wait, ...fingerprintCard(card), at: shown === null ? now - rewriteMs : now, postedAt },
   };
-  if (reason === "first report") return { incident: next, raised: notice };
+  if (reason === "first report") return { decision, incident: next, raised: notice };
   const escalates = reason === "serious new fault" || reason === "more urgent";
   const isNews = reason === "serious new fault" || reason === "minor new fault";
-  return { incident: next, updated: { key: alertNoticeKey(name, incident.key), notice, escalates, isNews } };
+  return { decision, incident: next, updated: { key: alertNoticeKey(name, incident.key), notice, escalates, isNews } };
 }
 
 function describeCard(
@@ -127,8 +132,8 @@ function describeCard(
   states: readonly AlertState[],
 ): IncidentCard {
   // One that flaps stays a member while it is absent.
-  const [lead, ...others] = sortByCause(states.filter(({ open }) => open).map(describeState));
-  if (lead !== undefined) return describeIncident(observation, incident, lead, others);
+  const [first, ...others] = sortByCause(states.filter(({ open }) => open).map(describeState));
+  if (first !== undefined) return describeIncident(observation, incident, [first, ...others]);
   const cause = findRootCause(incident);
   const [flapping] = states;
   const text =

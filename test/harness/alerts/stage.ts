@@ -98,7 +98,12 @@ class AlertStage {
       services,
       provider: createProviderCache(services),
       features: [{ createSiteSurvey: async () => survey }],
-      schedules: [periodicCheck({ name: "scene", everyMs: roundMs, evaluate })],
+      schedules: [
+        {
+          ...periodicCheck({ name: "scene", everyMs: roundMs, evaluate }),
+          keyPrefixes: this.found.map(({ key }) => key),
+        },
+      ],
       slots: { sound: new PQueue({ concurrency: 9 }), silent: new PQueue({ concurrency: 9 }) },
       changes: async () => this.runs,
       mutes: async () => [],

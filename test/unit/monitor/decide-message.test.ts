@@ -12,6 +12,7 @@ const card: IncidentCard = { ...alert, headline: "web1 is low on memory", impact
 const shown = { urgency: "warning", wait: null, ...fingerprintCard(card), at: 0 } as const;
 const toState = (one: Alert) => ({ alert: one, open: true, told: { severity: one.severity } }) as AlertState;
 const critical = [toState({ ...alert, severity: "critical" })];
+const news = { key: "oom web1", known: [alert.key], severity: "warning" } as const;
 const otherFigure = { ...card, title: "web1 has 30 of 2000 MB of memory available" };
 
 it.each<[string, string, Partial<IncidentState>, Partial<Situation>]>([
@@ -19,9 +20,9 @@ it.each<[string, string, Partial<IncidentState>, Partial<Situation>]>([
   ["new", "first report", { shown: null }, {}],
   ["new", "more urgent", {}, { states: critical }],
   ["edit", "alerts changed", { changedAt: now }, { states: critical, isMuted: true }],
-  ["new", "serious new fault", { news: "warning" }, {}],
-  ["new", "minor new fault", { news: "warning", shown: { ...shown, urgency: "critical" } }, { states: critical }],
-  ["edit", "alerts changed", { news: "warning", changedAt: now }, { isMuted: true }],
+  ["new", "serious new fault", { news }, {}],
+  ["new", "minor new fault", { news, shown: { ...shown, urgency: "critical" } }, { states: critical }],
+  ["edit", "alerts changed", { news, changedAt: now }, { isMuted: true }],
   ["edit", "next step changed", { shown: { ...shown, at: now } }, { card: { ...card, wait: "return" } }],
   ["edit", "wording changed", {}, { card: otherFigure }],
   ["none", "unchanged", { shown: { ...shown, at: now - 59_000 } }, { card: otherFigure }],

@@ -137,6 +137,8 @@ export type AlertTrait =
   | "milestone"
   /** A disk takes no more writes, or soon will not. */
   | "diskTrouble"
+  /** Its repair also works while another node is down, so its button need not wait for that node. */
+  | "repairedAlone"
   /** A full disk often causes it, so the disks are checked as soon as it begins or ends. */
   | "signOfFullDisk"
   /** Nagios has found it, and Nonet only passes it on. */

@@ -10,7 +10,7 @@ export const driftAlerts = {
     headline: "the firewall of {node} was changed",
     advice: "The firewall was changed outside of Nonet.",
     allClear: "{node}'s firewall is right again",
-    traits: ["followsUpdate"],
+    traits: ["followsUpdate", "repairedAlone"],
   },
   drift: {
     key: "drift",

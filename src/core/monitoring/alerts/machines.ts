@@ -12,7 +12,7 @@ export const machineAlerts = {
     allClear: "{node}'s disk is writable",
     forCustomers: "had a read-only disk",
     precedence: 8,
-    traits: ["diskTrouble"],
+    traits: ["diskTrouble", "repairedAlone"],
   },
   "disk inodes": {
     key: "disk {node} {detail} inodes",
@@ -23,7 +23,7 @@ export const machineAlerts = {
     advice: "Very many small files use them up, and without inodes no file can be created.",
     allClear: "{node} has room for files",
     precedence: 10,
-    traits: ["diskTrouble"],
+    traits: ["diskTrouble", "repairedAlone"],
   },
   "disk space": {
     key: "disk {node} {detail}",
@@ -34,7 +34,7 @@ export const machineAlerts = {
     advice: "Once the disk is full, nothing can be written there.",
     allClear: "{node} has disk space again",
     precedence: 9,
-    traits: ["diskTrouble"],
+    traits: ["diskTrouble", "repairedAlone"],
   },
   memory: {
     key: "memory {node}",
