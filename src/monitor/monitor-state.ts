@@ -1,5 +1,4 @@
 import type PQueue from "p-queue";
-import type { RegionOutage } from "./region-outage.ts";
 import type { NodeLosses } from "#cluster/health/alerts/lost-nodes.ts";
 import type { SiteHealth } from "#core/monitoring/site-health.ts";
 import { beginIncident, type IncidentState } from "./incident-state.ts";
@@ -13,6 +12,14 @@ import type { ProviderCache } from "./provider-cache.ts";
 import type { MonitoredFeature } from "./monitored-feature.ts";
 
 export type ResponseTimes = Readonly<Record<string, number>>;
+
+/** The last time that a region was silent or was left; plain JSON, stored. Times are milliseconds since 1970. */
+export interface RegionOutage {
+  readonly since: number;
+  /** When a node answered again, or the move had ended. */
+  readonly backAt: number | null;
+  readonly endedAt: number | null;
+}
 
 /** What the next check round needs to know; plain JSON, stored. */
 export interface MonitorState {

@@ -10,15 +10,8 @@ import { hasTrait, findScope, type AlertSubject } from "#core/monitoring/alert-k
 import { healingMs } from "#core/monitoring/monitoring.ts";
 import { findWorstState } from "#core/monitoring/site-health.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import type { RegionOutage } from "./monitor-state.ts";
 import type { WeighedRound } from "./weigh-round.ts";
-
-/** The last time that a region was silent or was left; plain JSON, stored. Times are milliseconds since 1970. */
-export interface RegionOutage {
-  readonly since: number;
-  /** When a node answered again, or the move had ended. */
-  readonly backAt: number | null;
-  readonly endedAt: number | null;
-}
 
 /** The time that the admin node gets to notice a silence: until then, its last results may be from before. */
 const noticingMs = 45_000;
