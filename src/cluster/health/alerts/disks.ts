@@ -16,6 +16,7 @@ import {
   type Alert,
   type DetailedCheckResult,
 } from "#cluster/observation/alert.ts";
+import { hoursLeft, type Sample } from "./disk-trend.ts";
 
 const gib = 2 ** 30;
 /**
@@ -199,39 +200,4 @@ export const percent = ({ total, free }: { readonly total: number; readonly free
 function formatHours(hours: number): string {
   if (hours < 1) return `${Math.max(1, Math.round(hours * 60))} min`;
   return `${Math.round(hours)} h`;
-}
-
-export interface Sample {
-  readonly at: number;
-  readonly left: number;
-}
-
-/** A trend needs at least this many samples over this many milliseconds. */
-const minSamples = 4;
-const minMs = 30 * 60_000;
-
-/**
- * Hours until the disk is full, if the trend continues; `null` without a downward trend. The slowest of three slopes
- * counts: that of all samples; that of their later half, so that a single large file does not look like a leak for
- * long; and that between the first and last sample of that half, so that freeing space ends the trend.
- */
-export function hoursLeft(samples: readonly Sample[]): number | null {
-  const series = samples.toSorted((a, b) => a.at - b.at);
-  const first = series[0];
-  const last = series.at(-1);
-  if (first === undefined || last === undefined) return null;
-  if (series.length < minSamples || last.at - first.at < minMs) return null;
-  const later = series.slice(Math.floor(series.length / 2));
-  const perMs = Math.max(slope(series), slope(later), slope([...later.slice(0, 1), last]));
-  if (!(perMs < 0)) return null;
-  return last.left / -perMs / 3_600_000;
-}
-
-/** Slope of the least-squares line, per millisecond. */
-function slope(series: readonly Sample[]): number {
-  const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
-  const at = mean(series.map((one) => one.at));
-  const left = mean(series.map((one) => one.left));
-  const covariance = series.reduce((sum, one) => sum + (one.at - at) * (one.left - left), 0);
-  return covariance / series.reduce((sum, one) => sum + (one.at - at) ** 2, 0);
 }
