@@ -25,6 +25,8 @@ import { storeAnnouncement } from "./announcements.ts";
 import { openSignIns } from "./sign-ins.ts";
 import { openMonitorStore } from "./monitor-store.ts";
 import { openWorker, type RunHandler } from "./runs/worker.ts";
+import type { StoreAlarm } from "./store-alarm/store-alarm.ts";
+import { StoreProbe } from "./store-alarm/store-probe.ts";
 import { openAgentTokens } from "./agent-tokens.ts";
 
 export interface EngineOptions extends RecordOptions, ExecutionOptions {
@@ -40,6 +42,8 @@ export interface Engine extends BotEngine, RunQueries, RunStarter {
   readonly monitorStore: MonitorStore;
   readonly bookings: Pick<BookingReview, "review">;
   readonly outbox: Pick<Outbox, "age" | "flushNotices">;
+  /** It checks the store every few seconds by itself. */
+  readonly storeAlarm: Pick<StoreAlarm, "check">;
   /** @throws OpsError `engine_resting` or `engine_stuck` when no run would start now. */
   check(): void;
   /**
@@ -52,13 +56,15 @@ export interface Engine extends BotEngine, RunQueries, RunStarter {
 }
 
 /** Opens the engine and resumes unfinished runs. */
-export async function openEngine(options: EngineOptions): Promise<Engine> {
+export async function openEngine(given: EngineOptions): Promise<Engine> {
+  const probe = new StoreProbe(given.state.store, given.services.clock);
+  const options = { ...given, state: { ...given.state, store: probe.store } };
   const { state, services, log, release = "" } = options;
   const { store } = state;
   const now = () => services.clock.now();
   const onError = (error: unknown) => log.error({ err: error }, "the engine failed");
-  const records = await openRecords(options, { now, onError });
-  const { journal, audit, outbox } = records;
+  const records = await openRecords(options, { clock: services.clock, probe, onError });
+  const { journal, audit, outbox, storeAlarm } = records;
   const submit = (runId: string) => worker.submit(runId);
   const wake = (signal: string) => worker.signal(signal);
   // Whose turn has come may have waited for it since its plan was approved.
@@ -87,6 +93,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   const engine: Engine = {
     audit,
     outbox,
+    storeAlarm,
     codes,
     reviews,
     placements: openCardPlacements(store, journal, outbox),

@@ -5,14 +5,14 @@ import type { Json } from "#core/util/json.ts";
 import { readScope } from "./runs/queue-order.ts";
 import { commandLineOf } from "#core/cards/run-queue-position.ts";
 import type { ChangingRun, MonitorStore } from "#core/monitoring/monitoring.ts";
-import type { Journal } from "./journal/journal.ts";
+import type { ClockFollowingJournal } from "./journal/follow-clock.ts";
 import { writeStateSamples } from "#store/metric-history.ts";
 import type { Store } from "#store/sql/store.ts";
 import { qualifyName } from "#core/command/built-in-names.ts";
 import { ofAgentAlone } from "./runs/agent-limits.ts";
 
 /** `self` returns the current id of this instance. */
-export function openMonitorStore(store: Store, journal: Journal, self: () => string): MonitorStore {
+export function openMonitorStore(store: Store, journal: ClockFollowingJournal, self: () => string): MonitorStore {
   const isOwn = async (cluster: string): Promise<boolean> => {
     const instances = (await store.all("select id from instances")).map((row) => String(row["id"]));
     return assignInstance(cluster, instances) === self();
@@ -20,6 +20,8 @@ export function openMonitorStore(store: Store, journal: Journal, self: () => str
   return {
     isOwn,
     claim: async (cluster) => {
+      // The round compares the ends of mutes with the date.
+      await journal.followClock();
       if (!(await isOwn(cluster))) {
         await store.run("update watches set holder = '' where cluster = ? and holder = ?", [cluster, self()]);
         return undefined;

@@ -6,6 +6,10 @@ import { scheduleDaily, runDailyTasks } from "./journal/retention.ts";
 import { releaseCalls } from "./notices/calls.ts";
 import { noFallback, reportClosed, reportOpen, type Fallback } from "./notices/closed-channels.ts";
 import { deliverHeldNotices } from "./notices/quiet-hours.ts";
+import type { Clock } from "#core/run/services.ts";
+import { followClockJumps } from "./journal/follow-clock.ts";
+import { StoreAlarm } from "./store-alarm/store-alarm.ts";
+import type { StoreProbe } from "./store-alarm/store-probe.ts";
 import { openJournal } from "./journal/journal.ts";
 import { Outbox } from "./outbox/outbox.ts";
 import type { ChatFailure, OutboxOptions } from "./outbox/outbox-options.ts";
@@ -25,17 +29,29 @@ export interface RecordOptions {
   readonly onChatFailure?: (failure: ChatFailure) => void;
 }
 
-/** Opens journal, audit and outbox, which are written in one transaction. `now` is in milliseconds since 1970. */
+/** Opens journal, audit and outbox, which are written in one transaction, and the alarm for when they cannot be written. */
 export async function openRecords(
   { state, log, notifiers, routesFor, fallback = noFallback, onChatFailure }: RecordOptions,
-  { now, onError }: { readonly now: () => number; readonly onError: (error: unknown) => void },
+  {
+    clock,
+    probe,
+    onError,
+  }: { readonly clock: Clock; readonly probe: StoreProbe; readonly onError: (error: unknown) => void },
 ) {
   const { store, vault } = state;
-  const releaseHeld = async () => {
+  const now = () => clock.now();
+  const prepare = async () => {
+    await storeAlarm.clearFirst();
+    await journal.followClock();
     await deliverHeldNotices(store, routesFor, now());
     await releaseCalls(store, now());
   };
-  const journal = await openJournal(store, { now, masker: vault, routesFor, onCommit: () => outbox.wake(), onError });
+  const onCommit = () => outbox.wake();
+  const journal = followClockJumps(
+    await openJournal(store, { now, masker: vault, routesFor, onCommit, onError }),
+    clock,
+  );
+  const storeAlarm = new StoreAlarm({ probe, journal, home: state.home, notifiers, routesFor, clock, onError });
   const onFailure: OutboxOptions["onFailure"] = async ({ id, noticeId, ...failure }) => {
     const { channelRef, gone, error } = failure;
     onChatFailure?.(failure);
@@ -48,7 +64,7 @@ export async function openRecords(
   const outbox: Outbox = new Outbox(store, {
     home: state.home,
     notifiers,
-    releaseHeld,
+    prepare,
     now,
     onFailure,
     onDelivered,
@@ -68,7 +84,9 @@ export async function openRecords(
     journal,
     audit,
     outbox,
+    storeAlarm,
     close: async () => {
+      await storeAlarm.close();
       await stopDaily();
       await journal.close();
       await outbox.close();

@@ -41,7 +41,7 @@ export function nodesToSkip(
     .map(({ name, role }) => {
       const tookMs = pace[name] ?? 0;
       const restMs = tookMs <= quickMs ? 0 : Math.min(longestMs, tookMs / maxShare);
-      return { name, role, restMs, restedMs: now - (asked[name] ?? 0) };
+      return { name, role, restMs, restedMs: Math.max(0, now - (asked[name] ?? 0)) };
     });
   // Most periodic checks need all nodes in one round, which would never come if two slow roles took turns.
   const longestRestMs = Math.max(...candidates.map(({ restMs }) => restMs));

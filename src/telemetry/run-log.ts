@@ -45,6 +45,8 @@ function describeEvent(event: RunEvent): string {
       return event.resumed ? "The run continues after an interruption." : "The run started.";
     case "run.waiting":
       return plainText(describeQueuePosition(event));
+    case "clock.jumped":
+      return `The clock was set ${event.byMs < 0 ? "back" : "forward"} by ${Math.round(Math.abs(event.byMs) / 1000)} s.`;
     case "run.stopping":
       return `${event.actor} cancelled the run; it stops at the next safe point.`;
     case "run.finished":

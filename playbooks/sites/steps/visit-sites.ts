@@ -97,7 +97,7 @@ export async function requestAllPages<Site extends CheckPage>(
   const { clock } = context.services;
   const answers = new Map<Site, SiteAnswer>();
   const request = async (due: readonly Site[], deadline: number) => {
-    for (let from = 0; from < due.length && clock.now() <= deadline; from += coldSitesPerTrip) {
+    for (let from = 0; from < due.length && clock.monotonic() <= deadline; from += coldSitesPerTrip) {
       const group = due.slice(from, from + coldSitesPerTrip);
       const observed = await requestTogether(context, cluster, group);
       for (const [at, site] of group.entries()) {
@@ -109,10 +109,10 @@ export async function requestAllPages<Site extends CheckPage>(
   };
 
   await request(sites, Infinity);
-  const deadline = clock.now() + retryPeriodMs;
+  const deadline = clock.monotonic() + retryPeriodMs;
   for (;;) {
     const due = [...answers].filter(([, answer]) => shouldRetry(answer)).map(([site]) => site);
-    if (due.length === 0 || clock.now() > deadline) return answers;
+    if (due.length === 0 || clock.monotonic() > deadline) return answers;
     context.report(`Retrying ${pluralize(due.length, "site")}.`);
     await clock.sleep(2000, context.signal);
     await request(due, deadline);

@@ -17,7 +17,7 @@ function createRetirementJob({ services, engine, signal }: FeatureContext): Back
   return async (name) => {
     for (const generation of await services.clusters.generations.list(name)) {
       const cluster = joinRetired(generation);
-      const now = services.clock.now();
+      const now = services.clock.monotonic();
       const unretired = await listUnretired(services, generation);
       const due = unretired.filter(({ linodeId }) => now >= (attempts.get(linodeId)?.retryAt ?? 0));
       const returned = cluster === undefined ? [] : await listReachable({ services, signal }, cluster, due);

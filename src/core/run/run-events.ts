@@ -73,6 +73,8 @@ export type RunEventBody =
       readonly seconds: number;
     }
   | { readonly kind: "step.failed"; readonly name: string; readonly failure: Failure; readonly seconds: number }
+  /** The date of the bot's machine was set forward, or back if `byMs` is negative. Earlier events have the times of the old clock. */
+  | { readonly kind: "clock.jumped"; readonly byMs: number }
   | ApprovalEvent;
 
 /** An entry of the run journal. */
@@ -215,6 +217,8 @@ function change(view: RunView, event: Exclude<RunEvent, { kind: "run.queued" }>)
     }
     case "run.waiting":
       return { state: "queued", waits: { position: event.position, behind: event.behind } };
+    case "clock.jumped":
+      return moveTimes(view, event.byMs);
     case "run.stopping":
       return { stoppedBy: event.actor };
     case "run.finished": {
@@ -259,6 +263,16 @@ function change(view: RunView, event: Exclude<RunEvent, { kind: "run.queued" }>)
         ...(event.kind === "approval.decided" && event.verdict === "approved" && addAcceptedLosses(view)),
       };
   }
+}
+
+/** The times of a run by the clock as it is after a jump, so that the durations between them stay. */
+function moveTimes({ queuedAt, steps, approval }: RunView, byMs: number): Partial<RunView> {
+  const move = (time: string) => new Date(Date.parse(time) + byMs).toISOString();
+  return {
+    queuedAt: move(queuedAt),
+    steps: steps.map((step) => ({ ...step, startedAt: move(step.startedAt) })),
+    ...(approval?.verdict === null && { approval: { ...approval, expiresAt: move(approval.expiresAt) } }),
+  };
 }
 
 /** A question is asked again if its votes no longer count, so its losses may be there already. */

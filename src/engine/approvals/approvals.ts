@@ -42,7 +42,7 @@ export interface Approvals {
   request(runId: string, approval: Approval, lease: RunLease, channelRefs: readonly ChannelRef[]): Promise<void>;
   /** Returns whether this response decided the approval. @throws OpsError when it cannot count. */
   respond(response: ApprovalResponse, code: CheckedCode): Promise<boolean>;
-  /** Expires the approval if it is still open. */
+  /** Expires the approval if it is still open, and its time is up. */
   expire(id: string, lease?: RunLease): Promise<void>;
   /** Rejects the open approval of a run; returns its id. */
   rejectOpen(runId: string, actor: string): Promise<string | undefined>;
@@ -84,7 +84,14 @@ export function openApprovals(store: Store, journal: Journal, clock: Clock): App
   const isHeldUp = () => isApprovedWhere(`(begun_at is null or not ${hasTimeCome(clock.now())})`);
   const awaitsTurn = () => isApprovedWhere(`begun_at is null and ${hasTimeCome(clock.now())}`);
   const expire = (id: string, lease?: RunLease) =>
-    journal.transaction((transaction) => close(transaction, { id, outcome: "expired", actor: null, at: at() }, lease));
+    journal.transaction(async (transaction) => {
+      // The caller may have been woken by a jump of the clock, which this transaction has followed.
+      const overdue = await transaction.get("select id from approvals where id = ? and expires_at <= ?", [
+        id,
+        clock.now(),
+      ]);
+      if (overdue !== undefined) await close(transaction, { id, outcome: "expired", actor: null, at: at() }, lease);
+    });
   return {
     find: (id) => find(store, id),
     votes: (id) => loadVotes(store, id),

@@ -79,8 +79,8 @@ export async function requestApproval(
     isOver: async () => ((await approvals.find(id))?.outcome ?? null) !== null && approvals.hasTurn(id),
     end: async () => {
       await approvals.expire(id, lease);
-      if (!(await approvals.hasTurn(id))) return null;
       const stored = await approvals.find(id);
+      if (stored?.outcome === null || !(await approvals.hasTurn(id))) return null;
       await approvals.markReceived(id);
       const value = stored?.outcome ?? "expired";
       const seconds =

@@ -58,17 +58,14 @@ export function openAuditChain(store: Store): Omit<Audit, "record" | "search"> {
   };
 }
 
-/** The first record since a time. Times rise with `seq`, so no index on them is needed. */
+/**
+ * The first record that was written at this time or later. After the clock was set back, records with earlier times follow it; they belong to
+ * an export too, because a chain with gaps cannot be verified.
+ */
 async function firstSince(store: Store, time: string): Promise<number> {
-  let low = 1;
-  let high = Number((await store.get("select seq from audit_head"))?.["seq"]) + 1;
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    const row = await store.get("select at from audit where seq >= ? order by seq limit 1", [middle]);
-    if (row !== undefined && String(row["at"]) < time) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  // “+ 0” has the index on the time used. Otherwise all records before the first match would be read.
+  const first = "coalesce(min(seq + 0), (select seq + 1 from audit_head))";
+  return Number((await store.get(`select ${first} as seq from audit where at >= ?`, [time]))?.["seq"]);
 }
 
 function headOf(row: Row | undefined): AuditHead {

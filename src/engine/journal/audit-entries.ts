@@ -29,6 +29,7 @@ function auditedFields(event: RunEventBody): Readonly<Record<string, Json>> | un
     case "run.waiting":
     case "step.started":
     case "step.said":
+    case "clock.jumped":
       return undefined;
     case "run.queued": {
       const { playbook, version, input, risk, agent } = event;

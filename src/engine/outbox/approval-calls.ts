@@ -33,12 +33,15 @@ export function describeRequest(
 /** Calls everybody once more whose answer is missing shortly before it is too late. `now` in milliseconds since 1970. */
 export async function remindApprovers(store: Store, now: number): Promise<void> {
   const rows = await store.all(
-    `select approvals.id, approvals.json, run_id, last_seq, playbook, cluster, agent from approvals join runs on runs.id = run_id
+    `select approvals.id, approvals.json, expires_at, run_id, last_seq, playbook, cluster, agent
+       from approvals join runs on runs.id = run_id
        where heard = 0 and verdict is null and expires_at > ? and expires_at <= ?`,
     [now, now + reminderMs],
   );
   for (const row of rows) {
-    const approval: Approval = JSON.parse(String(row["json"]));
+    // Only the column follows a jump of the clock.
+    const expiresAt = new Date(Number(row["expires_at"])).toISOString();
+    const approval: Approval = { ...JSON.parse(String(row["json"])), expiresAt };
     const votes = await store.all("select actor from votes where approval_id = ?", [approval.id]);
     const missing = approval.need.who.filter((name) => votes.every(({ actor }) => actor !== name));
     const text = `Still open: ${describeRequest(approval, row, now)}`;

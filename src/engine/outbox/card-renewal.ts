@@ -17,7 +17,7 @@ export class CardRenewal {
   readonly #now: () => number;
   /** Emits the id of a row with that of its message. */
   readonly #sent = new EventEmitter<Record<string, [messageId: string]>>();
-  #nextCheckAt = 0;
+  #checkedAt = 0;
 
   /** `now` is in milliseconds since 1970. */
   constructor(store: Store, now: () => number) {
@@ -46,8 +46,9 @@ export class CardRenewal {
   /** Makes the cards due that ask people something and were not sent for a while, with a reminder before it is too late. */
   async renewQuestions(): Promise<void> {
     const now = this.#now();
-    if (now < this.#nextCheckAt) return;
-    this.#nextCheckAt = now + checkMs;
+    // The last check lies in the future after the clock was set back.
+    if (Math.abs(now - this.#checkedAt) < checkMs) return;
+    this.#checkedAt = now;
     await remindApprovers(this.#store, now);
     await this.#store.run(
       `update outbox set ${sendAgain} where kind = 'card' and delivered_at <= ?

@@ -11,8 +11,8 @@ export interface OutboxOptions {
   /** The id of the state folder, which one process at a time can use. */
   readonly home: string;
   readonly notifiers: readonly Notifier[];
-  /** Adds the notices of quiet hours that are over, and the calls whose time has come. */
-  readonly releaseHeld: () => Promise<void>;
+  /** Called before each look for due rows; it adds the notices of quiet hours that are over, and the calls whose time has come. */
+  readonly prepare: () => Promise<void>;
   /** Milliseconds since 1970. */
   readonly now: () => number;
   /** `noticeId` is `null` for messages about runs. */

@@ -73,13 +73,13 @@ export class Outbox {
   async #startDue(): Promise<boolean> {
     if (!this.#hasReleased) await this.#releaseOldLeases();
     this.#hasReleased = true;
-    await this.#options.releaseHeld();
+    await this.#options.prepare();
     await this.#renewal.renewQuestions();
     const due = await this.#store.all(
       `select id, place, case when exists (select 1 from runs where runs.id = run_id and ${ofAgentAlone}) and kind = 'card'
            then 1 else 0 end as is_proposal
        from outbox where delivered_at is null and failed is null and kind <> 'line' and ${this.#isServed}
-         and next_at <= ${this.#store.now} and held_until < ${this.#store.now} order by is_proposal, at limit 100`,
+         and ${this.#hasPassed("next_at")} and ${this.#hasPassed("held_until")} order by is_proposal, at limit 100`,
     );
     for (const row of due) {
       const place = String(row["place"]);
@@ -92,6 +92,16 @@ export class Outbox {
       });
     }
     return false;
+  }
+
+  /**
+   * An SQL condition: the wait or the lease of a row is over. A moment that is further ahead than any wait lasts was stored before the clock
+   * was set back.
+   */
+  #hasPassed(column: "next_at" | "held_until"): string {
+    const { now } = this.#store;
+    const intervalsMs = this.#options.notifiers.map(({ minUpdateIntervalMs }) => minUpdateIntervalMs);
+    return `(${column} <= ${now} or ${column} > ${now} + ${Math.max(backoffMs.longest, ...intervalsMs)})`;
   }
 
   /** Delivers a row, unless that is under way already. Never rejects. */
@@ -143,7 +153,7 @@ export class Outbox {
     const { now } = this.#store;
     const row = await this.#store.get(
       `update outbox set holder = ?, held_until = ${now} + ${leaseMs}
-       where id = ? and held_until < ${now} and delivered_at is null and failed is null returning *`,
+       where id = ? and ${this.#hasPassed("held_until")} and delivered_at is null and failed is null returning *`,
       [this.#holder, id],
     );
     if (row === undefined) return;
@@ -243,7 +253,8 @@ export class Outbox {
     // An alarm waits for its channel as long as it is open.
     const isPatient = error instanceof ChannelClosedError && textOrNull(row["notice_id"]) !== null;
     const gone = error instanceof UndeliverableError || (attempts >= maxAttempts && !isPatient);
-    const wait = isRateLimited ? error.afterMs : Math.min(backoffMs.longest, backoffMs.first * 2 ** (attempts - 1));
+    // A notifier remembers a longer rate limit itself, and refuses again without asking the chat.
+    const wait = Math.min(backoffMs.longest, isRateLimited ? error.afterMs : backoffMs.first * 2 ** (attempts - 1));
     const messageId = error instanceof PartialDeliveryError ? error.messageId : null;
     await this.#store.run(
       `update outbox set attempts = ?, next_at = ${this.#store.now} + ${wait}, failed = ?, holder = null, held_until = 0,

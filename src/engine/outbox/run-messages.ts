@@ -110,6 +110,7 @@ function messageFor(event: RunEventBody, run: Row, at: number): TextMessage | un
     case "run.waiting":
     case "step.started":
     case "step.said":
+    case "clock.jumped":
       return undefined;
   }
 }

@@ -44,15 +44,27 @@ function describeCancellation(failure: Failure | null, view: RunView): Failure {
 
 /** From the first start until `now`, without the time spent waiting for approvals, or for the time that it was approved for. */
 function activeSeconds(events: readonly RunEvent[], now: number, startsAt = 0): number {
+  const times = listTimes(events);
   let waitedMs = 0;
   let requestedAt: number | undefined;
-  for (const { kind, at } of events) {
-    if (kind === "approval.requested") requestedAt = Date.parse(at);
+  for (const { kind, at } of times) {
+    if (kind === "approval.requested") requestedAt = at;
     if (kind === "approval.decided" && requestedAt !== undefined) {
-      waitedMs += Math.min(now, Math.max(Date.parse(at), startsAt)) - requestedAt;
+      waitedMs += Math.min(now, Math.max(at, startsAt)) - requestedAt;
       requestedAt = undefined;
     }
   }
-  const started = events.find(({ kind }) => kind === "run.started");
-  return started === undefined ? 0 : Math.max(0, now - Date.parse(started.at) - waitedMs) / 1000;
+  const started = times.find(({ kind }) => kind === "run.started");
+  return started === undefined ? 0 : Math.max(0, now - started.at - waitedMs) / 1000;
+}
+
+/** When each event happened, in milliseconds since 1970 by the clock as it is after all its jumps. */
+function listTimes(events: readonly RunEvent[]): { readonly kind: RunEvent["kind"]; readonly at: number }[] {
+  let laterJumpsMs = 0;
+  const newestFirst = events.toReversed().map((event) => {
+    const at = Date.parse(event.at) + laterJumpsMs;
+    if (event.kind === "clock.jumped") laterJumpsMs += event.byMs;
+    return { kind: event.kind, at };
+  });
+  return newestFirst.toReversed();
 }

@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { watchStoreClock } from "#store/sql/store-clock.ts";
 import { isUnavailable, type Sql, type Store } from "#store/sql/store.ts";
 
 /** Milliseconds between two heartbeats of an instance. */
@@ -43,10 +44,14 @@ class Member {
   #expiryTimer: NodeJS.Timeout | undefined;
   #heartbeatTimer: NodeJS.Timeout | undefined;
   #heartbeat: Promise<void> | undefined;
+  readonly #hasClockJumped: () => Promise<boolean>;
+  /** When the store's clock last jumped, by `performance.now()`. */
+  #jumpedAt = -Infinity;
 
   constructor(store: Store, options: Options) {
     this.#store = store;
     this.#options = options;
+    this.#hasClockJumped = watchStoreClock(store);
   }
 
   self(): Instance {
@@ -88,8 +93,11 @@ class Member {
     if (this.#lost.signal.aborted || !(await recordHeartbeat(this.#store, this.#id, this.#store.now)))
       await this.#rejoin();
     this.#expireIn(expiryMs - (performance.now() - sentAt));
-    const silent = `select id from instances where seen_at < ${this.#store.now} - ${expiryMs}`;
-    for (const row of await this.#store.all(silent)) {
+    const silent = await this.#store.all(`select id from instances where ${isSilent(this.#store, expiryMs)}`);
+    if (await this.#hasClockJumped()) this.#jumpedAt = performance.now();
+    // After a jump, each instance seems silent until its next heartbeat.
+    if (performance.now() - this.#jumpedAt < expiryMs) return;
+    for (const row of silent) {
       if (await removeInstance(this.#store, String(row["id"]), expiryMs)) await this.#options.onRelease();
     }
   }
@@ -112,6 +120,9 @@ class Member {
   }
 }
 
+/** An SQL condition. The last heartbeat of a dead instance lies in the future after the store's clock was set back. */
+const isSilent = ({ now }: Store, milliseconds: number): string => `abs(${now} - seen_at) > ${milliseconds}`;
+
 /** By the store's own clock. Returns `false` for an instance that was removed. */
 export async function recordHeartbeat(sql: Sql, id: string, now: string): Promise<boolean> {
   return (await sql.get(`update instances set seen_at = ${now} where id = ? returning id`, [id])) !== undefined;
@@ -123,7 +134,7 @@ export async function recordHeartbeat(sql: Sql, id: string, now: string): Promis
  */
 function removeInstance(store: Store, id: string, silentMs?: number): Promise<boolean> {
   return store.transaction(async (sql) => {
-    const ifSilent = silentMs === undefined ? "" : `and seen_at < ${store.now} - ${silentMs}`;
+    const ifSilent = silentMs === undefined ? "" : `and ${isSilent(store, silentMs)}`;
     const removed = await sql.get(`delete from instances where id = ? ${ifSilent} returning id`, [id]);
     if (removed === undefined) return false;
     await sql.run("update runs set instance = null where instance = ? and outcome is null", [id]);

@@ -3,6 +3,7 @@ import { OpenWorkflow, type Workflow } from "openworkflow";
 import { startPollingLoop } from "../polling-loop.ts";
 import { storeRetryPolicy } from "./run.ts";
 import type { Store } from "#store/sql/store.ts";
+import { keepLeases } from "./keep-leases.ts";
 import { wrapBackend, type Backend } from "#store/sql/backend.ts";
 import { placesOfAgents } from "./agent-limits.ts";
 import type { Instance } from "./instances.ts";
@@ -48,7 +49,7 @@ export async function openWorker(
   let self: Instance = { id: "", lost: closing };
   const ownBackend = workAs(
     () => self,
-    backend,
+    keepLeases(backend, store),
     closing,
     () => loop.wake(),
   );

@@ -143,16 +143,17 @@ async function transact<T>(pool: postgres.Sql, work: (transaction: Transaction) 
   }
 }
 
-/** Turns errors of an unreachable server, or of one with a full disk, into an `OpsError`. */
+/** Turns errors of an unreachable or read-only server, or of one with a full disk, into an `OpsError`. */
 async function explainOutage<T>(name: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (cause) {
     if (cause instanceof postgres.PostgresError && cause.code === diskFull) throw storeFullError(name, cause);
-    if (!isConnectionLoss(cause)) throw cause;
+    const isReadOnly = cause instanceof postgres.PostgresError && cause.code === readOnly;
+    if (!isReadOnly && !isConnectionLoss(cause)) throw cause;
     throw new OpsError({
       code: "store_away",
-      message: `The store ${name} is unreachable.`,
+      message: `The store ${name} is ${isReadOnly ? "read-only" : "unreachable"}.`,
       state: "Unfinished runs are kept.",
       hint: "Check the database server. Unfinished runs resume automatically once it is back.",
       cause,
@@ -162,6 +163,8 @@ async function explainOutage<T>(name: string, work: () => Promise<T>): Promise<T
 
 /** PostgreSQL's `disk_full`. */
 const diskFull = "53100";
+/** `read_only_sql_transaction`: the server is a standby, or its provider has closed it for writes because its disk is nearly full. */
+const readOnly = "25006";
 
 function isConnectionLoss(error: unknown): boolean {
   if (error instanceof postgres.PostgresError) return ["FATAL", "PANIC"].includes(error.severity);

@@ -77,11 +77,11 @@ export async function proveHealthy(context: PlanContext, cluster: Cluster, addsN
 
 async function answersQuickly(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
   const { clock } = context.services;
-  const startedAt = clock.now();
+  const startedAt = clock.monotonic();
   const ping = await observeValue(context, () =>
     connectNode(context, cluster, node).ping({ signal: context.signal, deadlineMs: 5000 }),
   );
-  return ping.known && clock.now() - startedAt <= slowPingMs;
+  return ping.known && clock.monotonic() - startedAt <= slowPingMs;
 }
 
 interface TaskScope {
