@@ -1,3 +1,4 @@
+import { assessHealth, summarizeHealth } from "#core/monitoring/health.ts";
 import { once } from "node:events";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { Blueprint, clusterTag } from "#core/cluster/cluster.ts";
@@ -81,7 +82,7 @@ const monitor = new Monitor(
     onRound: (round) => {
       countRound(round);
       seen.clusters += 1;
-      seen.verdicts.add(round.snapshot?.verdict ?? "nothing was seen");
+      seen.verdicts.add(summarizeHealth(assessHealth({ round, now: round.at }).cluster));
     },
     onError: (error) => {
       throw error;

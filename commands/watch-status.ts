@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { ClusterName } from "#core/cluster/cluster.ts";
 import { respond, command } from "#core/command/command.ts";
+import { assessHealth } from "#core/monitoring/health.ts";
 import type { CheckRound } from "#core/monitoring/monitoring.ts";
 import { formatAgo, joinWithAnd, pluralize, formatDuration, formatUtcTime } from "#core/util/format.ts";
 import { plainText } from "#core/util/text.ts";
@@ -25,7 +26,13 @@ export default command({
     const closed = await notices.closedChannels();
     const unreached = await notices.unreached();
     const open = rounds.flatMap((round) => round.open);
-    const columns = ["cluster", "last check", "took", "nodes", "problems", "paused by"];
+    const watched = rounds.map((round) => ({ ...round, health: assessHealth({ round, now }).cluster }));
+    const doubts = watched.flatMap(({ cluster: name, health: { isStale, observedAt } }) =>
+      isStale
+        ? [`The last full check of ${name} was ${formatAgo(now - (observedAt ?? 0))}, so it may have other problems.`]
+        : [],
+    );
+    const columns = ["cluster", "last check", "took", "nodes", "problems", "paused by", "health"];
     const text = [
       ...closed.map((notice) => describeClosedChannel(notice, now)),
       ...unreached,
@@ -33,19 +40,21 @@ export default command({
       ...mutes.map((mute) => plainText(describeMute(mute, now))),
     ].join("\n");
     return respond({
-      ok: open.length === 0 && closed.length === 0,
-      verdict: [summarizeRounds(rounds, cluster), ...closed.map(({ title }) => `${title}.`)].join(" "),
+      ok: open.length === 0 && closed.length === 0 && doubts.length === 0,
+      verdict: [summarizeRounds(rounds, cluster), ...doubts, ...closed.map(({ title }) => `${title}.`)].join(" "),
       next: [
         ...(closed.length === 0 ? [] : [{ command: "/notices list", label: "List the notices" }]),
         ...rounds
           .filter((round) => round.open.length > 0)
           .map((round) => ({ command: `/cluster status ${round.cluster}`, label: `Status of ${round.cluster}` })),
       ].slice(0, maxCommands),
-      ...(rounds.length === 0 ? {} : { table: { columns, rows: rounds.map((round) => rowOf(round, now)) } }),
+      ...(rounds.length === 0
+        ? {}
+        : { table: { columns, rows: watched.map((round) => [...rowOf(round, now), round.health.level]) } }),
       ...(text === "" ? {} : { text }),
       data: {
         // The snapshot is what /cluster status shows.
-        rounds: rounds.map((round) => JSON.parse(JSON.stringify({ ...round, snapshot: undefined }))),
+        rounds: watched.map((round) => JSON.parse(JSON.stringify({ ...round, snapshot: undefined }))),
         mutes: mutes.map((mute) => ({ ...mute })),
         closedChannels: closed.map(noticeToJson),
         unreached,

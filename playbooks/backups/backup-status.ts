@@ -124,25 +124,29 @@ const botRecoveryPoint = ({ care }: WatchedBackups): number | null => (care?.unt
 function listRows(backups: WatchedBackups): string[][] {
   const { state, now } = backups;
   const formatAge = (at: number | null) => (at === null ? "–" : formatAgo(now - at));
-  const siteRows = state.sites.map(({ name, proven, problem }) => {
+  const siteRows = state.sites.map(({ name, recoveryPoint, proven, problem }) => {
     const tested = problem === null ? formatAge(proven) : "failed";
-    return [name, formatAge(state.recoveryPoint), tested];
+    return [name, formatAge(recoveryPoint), tested];
   });
   return [...siteRows, ["Nonet itself", formatAge(botRecoveryPoint(backups)), ""]];
 }
 
 function toJson(backups: WatchedBackups, { alerts }: DetailedCheckResult): Json {
   const { state, care, sheet } = backups;
-  const recoveryPoint = toIso(state.recoveryPoint);
   return {
     enabled: true,
-    recoveryPoint,
+    recoveryPoint: toIso(state.recoveryPoint),
     proven: toIso(state.proven),
     databases: toIso(state.databases.until),
     files: toIso(state.files.until),
     stretches: reportStretches(state),
     bot: toIso(botRecoveryPoint(backups)),
-    sites: state.sites.map(({ name, proven, problem }) => ({ name, recoveryPoint, proven: toIso(proven), problem })),
+    sites: state.sites.map(({ name, recoveryPoint, proven, problem }) => ({
+      name,
+      recoveryPoint: toIso(recoveryPoint),
+      proven: toIso(proven),
+      problem,
+    })),
     recoverySheet: sheet === null ? null : { kept: toIso(sheet.at * 1000), by: sheet.by },
     bytes: care?.bytes ?? {},
     problems: alerts.map(({ key, severity, title }) => ({ key, severity, title })),

@@ -4,6 +4,7 @@ import { joinWithAnd } from "#core/util/format.ts";
 import type { ConsistencyRow } from "#cluster/observation/observation.ts";
 import { isFine, remainingFindings, summarizeFindings } from "#cluster/observation/finding.ts";
 import type { Table } from "#core/cards/table.ts";
+import { summarizeHealth } from "#core/monitoring/health.ts";
 import { findWorstState, nameSites, siteStates } from "#core/monitoring/site-health.ts";
 import { playbook } from "#core/run/playbook.ts";
 import { backedUpSites } from "#features/backups/checks/backups.ts";
@@ -11,7 +12,7 @@ import { offerOpening } from "../sites/steps/private-link.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { bookingsToJson, describeBookings } from "./steps/read-bookings.ts";
-import { Health, readHealth } from "./steps/read-health.ts";
+import { ClusterStatus, readHealth } from "./steps/read-health.ts";
 import { summarizeMissingSafeguards } from "./steps/safeguard-advice.ts";
 
 /** Buttons for closed sites; `/site status` has one for each. */
@@ -23,69 +24,75 @@ export const status = playbook({
   command: "cluster status",
   summary: "Show the health of a cluster and all its nodes, and which load balancer is active",
   access: "viewer",
-  version: 3,
+  version: 4,
   input: clusterInput,
   risk: "read",
 
   async run(run, { cluster: name }) {
     const cluster = await loadCluster(run.services, name);
-    const step = { name: "look", title: `Query all nodes of ${name}`, value: Health };
-    const health = await run.step(step, (context) => readHealth(context, cluster));
-    const findings = health.rows.flatMap((row) => row.findings);
-    const ok = isFine(findings);
-    const { verdict, lines, next } = ok ? describeWell(name, health) : describeProblems(health);
-    const closed = health.sites.filter(({ state }) => state === "closed");
+    const step = { name: "look", title: `Query all nodes of ${name}`, value: ClusterStatus };
+    const found = await run.step(step, (context) => readHealth(context, cluster));
+    const findings = found.rows.flatMap((row) => row.findings);
+    const { health } = found;
+    const isConsistent = isFine(findings);
+    // A warning may stay open for days, so it does not fail a script.
+    const ok = isConsistent && health.level !== "critical";
+    const { verdict, lines, next } = isConsistent ? describeWell(name, found) : describeProblems(found);
+    const closed = found.sites.filter(({ state }) => state === "closed");
     const text = [
       ...lines,
-      ...countSites(name, health),
+      ...countSites(name, found),
       ...(closed.length === 0 ? [] : [`Closed to visitors until installed: ${nameSites(closed)}.`]),
       // What is wrong with each node only repeats that its region does not answer.
-      ...(health.region.length > 0 ? health.region : remainingFindings(findings)),
-      ...health.locks,
-      ...describeBookings(health.booked),
-      ...health.generations,
-      ...(health.region.length > 0 ? [] : health.backups),
-      ...summarizeMissingSafeguards(health.missing).map((line) => `${line} nonet doctor says what to do.`),
+      ...(found.region.length > 0 ? found.region : remainingFindings(findings)),
+      ...found.locks,
+      ...describeBookings(found.booked),
+      ...found.generations,
+      ...(found.region.length > 0 ? [] : found.backups),
+      ...summarizeMissingSafeguards(found.missing).map((line) => `${line} nonet doctor says what to do.`),
     ];
-    text.push(health.failovers.sentence);
-    const isUnprotected = backedUpSites(cluster.blueprint).length > 0 && health.missing.includes("backups");
-    const isAtRisk = health.alerts.length > 0 || isUnprotected;
+    text.push(found.failovers.sentence);
+    const isUnprotected = backedUpSites(cluster.blueprint).length > 0 && found.missing.includes("backups");
+    const isAtRisk = health.level !== "healthy" || isUnprotected;
     return {
       ok,
-      verdict: health.verdict,
-      table: toTable(health.rows),
+      verdict: isConsistent && !ok ? summarizeHealth(health) : found.verdict,
+      table: toTable(found.rows),
       brief: {
         verdict,
-        table: health.glance,
+        table: found.glance,
         ...(isAtRisk && ({ level: "warning" } as const)),
       },
       ...(text.length === 0 ? {} : { text: text.join("\n") }),
-      drawing: health.drawing,
+      drawing: found.drawing,
       next: [...next, ...(ok ? closed.slice(0, maxOpenings).map(({ site }) => offerOpening(name, site)) : [])],
       data: {
-        visitors: findWorstState(health.sites),
-        sites: health.sites,
-        booked: bookingsToJson(health.booked),
-        missing: health.missing,
-        truth: health.rows.map(({ findings: own, ...row }) => ({
+        health,
+        visitors: findWorstState(found.sites),
+        sites: found.sites,
+        booked: bookingsToJson(found.booked),
+        missing: found.missing,
+        truth: found.rows.map(({ findings: own, ...row }) => ({
           ...row,
           verdict: summarizeFindings(own),
           findings: own.map(({ level, message }) => ({ level, message })),
         })),
-        failoverProofs: health.failovers.proofs,
+        failoverProofs: found.failovers.proofs,
       },
     };
   },
 });
 
-function countSites(cluster: string, { sites }: Health): string[] {
+function countSites(cluster: string, { sites }: ClusterStatus): string[] {
   if (sites.length <= maxListedSites) return [];
   const totals = countSiteStates({ states: sites.map(({ state }) => state), order: siteStates });
   return [`${totals}. /site status ${cluster} lists them.`];
 }
 
-/** Monitoring reads more than a status does: firewalls, keys, drift, backups. */
-function describeWell(name: string, { drawing, drained, alerts: [worst, ...others] }: Health) {
+const describeAlerts = (alerts: ClusterStatus["alerts"]): string[] => alerts.map(({ title }) => `also open: ${title}`);
+
+/** For a cluster in which the status itself has found nothing wrong. */
+function describeWell(name: string, { drawing, drained, health, alerts: [worst, ...others] }: ClusterStatus) {
   const up =
     drained.length === 0
       ? `all ${drawing.nodes.length} nodes are up`
@@ -98,18 +105,20 @@ function describeWell(name: string, { drawing, drained, alerts: [worst, ...other
       next: rejoins,
     };
   }
+  const isCritical = health.level === "critical";
+  const repairs = isCritical && worst.next !== undefined ? [worst.next] : [];
   return {
-    verdict: `${name} serves and ${up}, but an alert is open: ${worst}.`,
-    lines: others.map((title) => `also open: ${title}`),
-    next: [{ command: `/watch status ${name}`, label: "Show the alerts" }, ...rejoins],
+    verdict: `${name} serves and ${up}, but ${isCritical ? "a critical" : "an"} alert is open: ${worst.title}.`,
+    lines: describeAlerts(others),
+    next: [...repairs, { command: `/watch status ${name}`, label: "Show the alerts" }, ...rejoins],
   };
 }
 
 /** The cause comes first, and its consequences below. */
-function describeProblems({ rows, verdict, incident, region, next = [] }: Health) {
+function describeProblems({ rows, verdict, incident, region, alerts, next = [] }: ClusterStatus) {
   const problems = rows.flatMap(({ findings }) => findings).filter(({ level }) => level !== "note");
   const lines = incident !== undefined && region.length === 0 && problems.length > 1 ? [verdict] : [];
-  return { verdict: incident ?? verdict, lines, next };
+  return { verdict: incident ?? verdict, lines: [...lines, ...describeAlerts(alerts)], next };
 }
 
 /** What each source reports, a line for each subject. */

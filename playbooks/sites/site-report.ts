@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { observeValue } from "#cluster/observation/query-node.ts";
 import type { Blueprint } from "#core/cluster/cluster.ts";
-import { SiteDates, siteDatesKind } from "#core/cluster/site-dates.ts";
+import { loadSiteDates } from "#core/cluster/site-dates.ts";
 import { playbook, type HelpfulResult } from "#core/run/playbook.ts";
 import { SiteName } from "#core/settings/hosted-site.ts";
 import { OpsError } from "#core/util/errors.ts";
@@ -53,7 +53,7 @@ export const siteReport = playbook({
       const now = services.clock.now();
       const { period: asked, zone } = readPeriod(input, now);
       // What was measured before the site was added belongs to another site of the same name.
-      const dates = SiteDates.parse((await services.snapshots.last(name, siteDatesKind))?.facts ?? {})[key] ?? {};
+      const dates = (await loadSiteDates(services, name))[key] ?? {};
       const { addedAt = 0 } = dates;
       if (addedAt >= asked.to) return { sentence: "Done.", value: createEarlyPeriodResult(site, addedAt, zone) };
       const beginsWithSite = addedAt > asked.from;

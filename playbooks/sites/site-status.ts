@@ -7,7 +7,7 @@ import { nodesWith, type Cluster } from "#core/cluster/cluster.ts";
 import { listSftpUsers } from "#core/settings/sftp-user.ts";
 import { findProblems } from "#cluster/health/observe-cluster.ts";
 import { observeValue } from "#cluster/observation/query-node.ts";
-import { createFinding, findWorstLevel, isFine, type Finding } from "#cluster/observation/finding.ts";
+import { createFinding, isFine, type Finding } from "#cluster/observation/finding.ts";
 import type { PlanContext } from "#core/run/playbook.ts";
 import type { Services } from "#core/run/services.ts";
 import { singleSiteName } from "#core/cluster/site-certificates.ts";
@@ -16,6 +16,8 @@ import { completeSite } from "#core/settings/site-app.ts";
 import { askWebServer } from "../steps/web/ask-web-server.ts";
 import { clusterInput, inspection, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { describeSiteBackups } from "../backups/steps/describe-site-backups.ts";
+import { pluralize } from "#core/util/format.ts";
+import { assessVisits, listAlertFindings, type AssessedVisit } from "./steps/assess-sites.ts";
 import { describeCertificates } from "./steps/describe-certificates.ts";
 import { findOwnDomain, listRedirectedDomains } from "#core/settings/main-domain.ts";
 import { describeKeyEnds } from "./steps/describe-sftp-keys.ts";
@@ -44,6 +46,7 @@ export const siteStatus = inspection({
     ]);
     return {
       ...activity,
+      isBadNews: overview.isBadNews === true,
       findings: [...overview.findings, ...activity.findings],
       lines: [formatFirstRow(overview.table), ...activity.lines, ...(overview.lines ?? [])],
       next: [...(overview.next ?? []), ...activity.next],
@@ -87,7 +90,7 @@ async function describeSites(
     certificates.findings.length === 0 ? "" : await describeMailImpact(context, cluster, certificates.failing);
   const [lateJobs, gates] = await Promise.all([findLateJobs(context, cluster), describeGates(context, cluster)]);
   const closed = new Set(gates.closed);
-  const [visits, servers] = await Promise.all([
+  const [visited, servers] = await Promise.all([
     visitSites(
       context,
       cluster,
@@ -97,6 +100,8 @@ async function describeSites(
     isShort ? describeServers(context, cluster) : { lines: [], next: [] },
   ]);
 
+  const visits = await assessVisits(services, name, visited);
+  const alerts = visits.flatMap(listAlertFindings);
   const cause = await findCause(context, whole, visits, only !== null);
   const backups = await describeSiteBackups(context, whole);
   const outgoingAddresses = listOutgoingAddresses(cluster);
@@ -120,9 +125,14 @@ async function describeSites(
     ]),
   };
   return {
+    ...(alerts.length > 0 && {
+      answer: `${pluralize(alerts.length, "alert")} about sites ${alerts.length === 1 ? "is" : "are"} open`,
+      isBadNews: true,
+    }),
     next: [...(cause.next ?? []), ...servers.next, ...gates.next].slice(0, maxButtons),
     findings: [
       ...visits.flatMap(({ findings }) => findings),
+      ...alerts,
       ...cause.findings,
       ...gates.findings,
       ...lateJobs,
@@ -143,6 +153,7 @@ async function describeSites(
         domain: visit.domain,
         release: visit.release,
         isClosed: visit.isClosed,
+        health: visit.health,
         server: apacheSites.has(visit.key) ? "apache" : "nginx",
         certificate: certificates.describeExpiry(visit.key),
         ...backups.data(visit.name === site.database.name ? singleSiteName : visit.name),
@@ -151,16 +162,27 @@ async function describeSites(
   };
 }
 
-const siteStates = ["failing", "unknown", "with a certificate problem", "paused", "closed", "empty", "up"] as const;
+const siteStates = [
+  "failing",
+  "unknown",
+  "with a certificate problem",
+  "with a warning",
+  "paused",
+  "closed",
+  "empty",
+  "up",
+] as const;
 
 function nameState(
-  visit: Visit,
+  visit: AssessedVisit,
   paused: readonly string[],
   uncertified: readonly string[],
 ): (typeof siteStates)[number] {
-  const level = findWorstLevel(visit.findings);
-  if (level !== undefined) return level === "unknown" ? "unknown" : "failing";
+  const { level } = visit.health;
+  if (level === "critical" || visit.isBusy) return "failing";
+  if (level === "unknown") return "unknown";
   if (uncertified.includes(visit.key)) return "with a certificate problem";
+  if (level === "warning") return "with a warning";
   if (paused.includes(visit.key)) return "paused";
   if (visit.isClosed) return "closed";
   return visit.findings.length > 0 ? "empty" : "up";

@@ -3,14 +3,15 @@ import type { Overview, LastStatus, SiteOverview } from "#core/command/bot-api.t
 import type { SiteRef } from "#core/command/site-view.ts";
 import { findSiteOf } from "#core/run/run-site.ts";
 import { isFinished, type RunView } from "#core/run/run-events.ts";
-import type { Result } from "#core/run/playbook.ts";
+import { drawHealth } from "#core/cards/draw-health.ts";
+import { assessHealth, considerAge, toClusterHealth, type ClusterHealth } from "#core/monitoring/health.ts";
+import type { CheckRound } from "#core/monitoring/monitoring.ts";
 import { noticeReadAccess } from "./notice-actions.ts";
 import { toAuditedRun } from "./approvals.ts";
 import { getCommand, findRun, type BotApiContext } from "./context.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { maySeeDetails, viewNotices, viewRun } from "./visible-runs.ts";
 import { listSiteActions, listVisibleSites, maySeeCluster, mayUseOnSite } from "./visible-sites.ts";
-import { plainText } from "#core/util/text.ts";
 
 /** Each site is one condition of a query. */
 const maxOwnSites = 50;
@@ -80,10 +81,9 @@ export async function getLastStatus(
   cluster: string,
   caller: Caller,
 ): Promise<LastStatus | undefined> {
-  const [{ runs }, round] = await Promise.all([
-    context.engine.latest(cluster),
-    maySeeCluster(context, cluster, caller) ? context.services.monitor.round(cluster) : undefined,
-  ]);
+  if (!maySeeCluster(context, cluster, caller)) return undefined;
+  const { monitor, clock } = context.services;
+  const [{ runs }, round] = await Promise.all([context.engine.latest(cluster), monitor.round(cluster)]);
   const run = runs.find(
     (candidate) =>
       candidate.playbook === "status" &&
@@ -91,23 +91,28 @@ export async function getLastStatus(
       maySeeRun(context, candidate, caller) &&
       maySeeDetails(context, caller, candidate),
   );
-  const byCommand = run?.result ? [statusOf(run, run.result)] : [];
-  const byMonitoring = round?.snapshot ? [{ ...round.snapshot, runId: null }] : [];
-  const [last] = [...byCommand, ...byMonitoring].toSorted((a, b) => b.at - a.at);
-  return last && { ...last, backups: round?.backups ?? null };
+  const { assessment, topology, runId } = readNewerStatus(run, round, clock.now()) ?? {
+    assessment: assessHealth({ round, now: clock.now() }),
+    topology: round?.snapshot?.drawing,
+    runId: null,
+  };
+  return {
+    health: toClusterHealth(assessment, topology?.nodes ?? []),
+    drawing: topology === undefined ? null : drawHealth(topology, assessment),
+    runId,
+    backups: round?.backups ?? null,
+  };
 }
 
-function statusOf(
-  { id, finishedAt, queuedAt }: RunView,
-  { ok, verdict, drawing }: Result,
-): Omit<LastStatus, "backups"> {
-  return {
-    at: Date.parse(finishedAt ?? queuedAt),
-    ok,
-    verdict: plainText(verdict),
-    drawing: drawing ?? null,
-    runId: id,
-  };
+/** What a run of `/cluster status` has answered, if monitoring has not looked since. */
+function readNewerStatus(run: RunView | undefined, round: CheckRound | undefined, now: number) {
+  const topology = run?.result?.drawing;
+  // Only `/cluster status` writes this data; earlier versions stored no health in it.
+  const { health } = (run?.result?.data ?? {}) as { readonly health?: ClusterHealth };
+  if (run === undefined || health?.observedAt == null || topology?.kind !== "topology") return undefined;
+  if (round !== undefined && round.at > health.observedAt) return undefined;
+  const ofNode = (name: string) => considerAge(health.nodes[name] ?? { reasons: [], observedAt: null }, round, now);
+  return { assessment: { cluster: considerAge(health, round, now), ofNode }, topology, runId: run.id };
 }
 
 /** See `BotApi.getRun`. */

@@ -1,16 +1,19 @@
 /** Names and states of sites leave the bot's API only through these functions. */
 import { z } from "zod";
 import { listClosedSites } from "#core/cluster/closed-sites.ts";
+import { ifSiteExisted, loadSiteDates } from "#core/cluster/site-dates.ts";
 import { findBuiltIn, unqualifyName } from "#core/command/built-in-names.ts";
 import type { Caller } from "#core/command/caller.ts";
 import { clusterOptions, type Command } from "#core/command/command.ts";
 import { optionsOf } from "#core/command/option.ts";
 import { siteActions, type ListedSite, type SiteAction } from "#core/command/site-actions.ts";
 import type { SiteRef } from "#core/command/site-view.ts";
+import { assessHealth } from "#core/monitoring/health.ts";
 import type { CheckRound, SiteSummary } from "#core/monitoring/monitoring.ts";
+import type { SiteState } from "#core/monitoring/site-health.ts";
 import type { RunView } from "#core/run/run-events.ts";
 import { findSiteOf } from "#core/run/run-site.ts";
-import { listSiteNames } from "#core/settings/served-site.ts";
+import { listServedSites, listSiteNames } from "#core/settings/served-site.ts";
 import { minuteMs } from "#core/util/time-units.ts";
 import type { BotApiContext } from "./context.ts";
 
@@ -68,21 +71,26 @@ export async function listVisibleSites(
   const { clusters, monitor, clock } = context.services;
   const blueprint = await clusters.blueprint(cluster);
   const seesAll = maySeeCluster(context, cluster, caller);
-  const names = listSiteNames(blueprint).filter(
-    (site) => seesAll || mayUseOnSite(context, "site status", { cluster, site }, caller),
+  const sites = (blueprint === undefined ? [] : listServedSites(blueprint)).filter(
+    ({ name: site }) => seesAll || mayUseOnSite(context, "site status", { cluster, site }, caller),
   );
-  if (names.length === 0) return [];
+  if (sites.length === 0) return [];
 
-  const round = await monitor.round(cluster);
+  const [round, dates] = await Promise.all([monitor.round(cluster), loadSiteDates(context.services, cluster)]);
+  const { ofSite } = assessHealth({ round, now: clock.now() });
   const summaries = new Map(round?.sites?.map((summary) => [summary.name, summary]));
+  const seen = new Map(round?.siteHealth?.map(({ site, state }) => [site, state]));
+  const { databases = null, files = null } = round?.backups?.recoveryPoints ?? {};
+  const recoveryPoint = databases === null || files === null ? null : Math.min(databases, files);
   const hosted = new Map(blueprint?.sites.map((site) => [site.name, site]));
   const closed = new Set(blueprint && listClosedSites(blueprint));
   const switches = runs.filter((run) => run.cluster === cluster && isPauseOrResume(run));
-  return names.map((site) => {
+  return sites.map(({ key, name: site }) => {
+    const health = ofSite(site);
     const summary = summaries.get(site) ?? null;
+    const monitored = health.isStale ? "unknown" : nameState(seen.get(site), summary);
     const lastSwitch = switches.find((run) => findSiteOf(run) === site);
-    const isNews = lastSwitch !== undefined && (summary === null || isAfterRound(lastSwitch, round));
-    const monitored = summary?.state ?? "unknown";
+    const isNews = lastSwitch !== undefined && (!seen.has(site) || isAfterRound(lastSwitch, round));
     const state = isNews ? findStateAfter(lastSwitch, monitored, clock.now()) : monitored;
     return {
       cluster,
@@ -90,10 +98,27 @@ export async function listVisibleSites(
       isHosted: hosted.has(site),
       hasRepository: hosted.get(site)?.source !== undefined,
       state: closed.has(site) ? "closed" : state,
+      health,
       summary,
+      // Monitoring sees only the sites that a build has put on the nodes, and only those are backed up.
+      backedUpAt: seen.has(site) ? ifSiteExisted(dates, key, recoveryPoint) : null,
     };
   });
 }
+
+const listedStates: Readonly<Record<SiteState, ListedSite["state"]>> = {
+  up: "serving",
+  down: "failing",
+  overloaded: "failing",
+  errors: "failing",
+  paused: "paused",
+  closed: "paused",
+  empty: "idle",
+  unknown: "unknown",
+};
+
+const nameState = (state: SiteState | undefined, summary: SiteSummary | null): ListedSite["state"] =>
+  state === "up" && summary?.requests === 0 ? "idle" : listedStates[state ?? "unknown"];
 
 const isPauseOrResume = ({ playbook, result }: RunView): boolean =>
   result?.ok === true && ["site pause", "site resume"].includes(unqualifyName(playbook));
@@ -103,7 +128,7 @@ const isAfterRound = ({ finishedAt }: RunView, round: CheckRound | undefined): b
 
 const PauseWithEnd = z.object({ until: z.iso.datetime() });
 
-function findStateAfter(run: RunView, monitored: SiteSummary["state"], now: number): SiteSummary["state"] {
+function findStateAfter(run: RunView, monitored: ListedSite["state"], now: number): ListedSite["state"] {
   const until = PauseWithEnd.safeParse(run.result?.data).data?.until;
   const hasEnded = until !== undefined && Date.parse(until) <= now;
   if (unqualifyName(run.playbook) === "site pause" && !hasEnded) return "paused";

@@ -182,8 +182,9 @@ export class Monitor {
     if (isHurried) this.checkSoon(name);
     else if (kept.round.explainedBy !== null && this.#next.has(name))
       this.#pausedUntil.set(name, began + settings().interval * busyFactor * 1000);
-    if (!(await monitorStore.keep(name, kept))) return;
-    onRound(kept.round);
+    const round = { ...kept.round, intervalMs: settings().interval * 1000 };
+    if (!(await monitorStore.keep(name, { ...kept, round }))) return;
+    onRound(round);
     for (const decision of decisions) onDecision(decision, name);
     await record(name, samples, kept.round.at);
   }

@@ -29,8 +29,8 @@ export interface MonitoredFeature {
   createSiteSurvey?(context: NodeContext, cluster: Cluster, before: readonly SiteHealth[]): Promise<SiteSurvey>;
   /** Facts that every round sends to a node for their effect; their values are not used. */
   listHeartbeats?(cluster: Cluster, node: Node): readonly Fact<unknown>[];
-  /** Its part of a check round. `earlier` has the parts of the features before it. */
-  summarize?(states: CheckStates, earlier: FeatureSummary): FeatureSummary;
+  /** Its part of a check round. */
+  summarize?(states: CheckStates): FeatureSummary;
   /** `activeRun` is the command of the run that changes the cluster. */
   readRecovery?(
     services: Services,
@@ -46,6 +46,6 @@ export function summarizeFeatures(
   siteHealth: readonly SiteHealth[],
 ): FeatureSummary {
   let summary: FeatureSummary = { siteHealth };
-  for (const feature of features) summary = { ...summary, ...feature.summarize?.(states, summary) };
+  for (const feature of features) summary = { ...summary, ...feature.summarize?.(states) };
   return summary;
 }

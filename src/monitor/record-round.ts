@@ -1,9 +1,8 @@
 import { activeAlerts, type AlertStates, type AlertTransition } from "#cluster/health/alerts/alert-state.ts";
 import { metricSamples, sampleMonitoringBreak, stateSamples } from "#cluster/health/alerts/metrics.ts";
-import { topologyDrawing } from "#cluster/health/consistency/drawing.ts";
+import { describeTopology } from "#cluster/health/consistency/drawing.ts";
+import { listObservedProblems } from "#cluster/health/consistency/problems.ts";
 import { clusterConsistency } from "#cluster/health/consistency/rows.ts";
-import { listSiteRows } from "#cluster/health/consistency/visitors.ts";
-import { isFine } from "#cluster/observation/finding.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import type { CheckStates } from "#cluster/observation/periodic-check.ts";
 import { hasTrait, identifyAlert } from "#core/monitoring/alert-kinds.ts";
@@ -102,10 +101,9 @@ const isUncertain = (memory: AlertStates, silent: readonly string[]): boolean =>
   });
 
 function createSnapshot(observation: ClusterObservation, now: number): ClusterSnapshot {
-  const rows = [...clusterConsistency(observation), ...listSiteRows(observation)];
-  const findings = rows.flatMap((row) => row.findings);
-  const drawing = topologyDrawing(observation, rows, Math.floor(now / minuteMs) * minuteMs);
-  return { at: now, ok: isFine(findings), verdict: drawing.verdict, drawing };
+  const rows = clusterConsistency(observation);
+  const drawing = describeTopology(observation, rows, Math.floor(now / minuteMs) * minuteMs);
+  return { at: now, problems: listObservedProblems(observation, rows), drawing };
 }
 
 /** A full disk is behind many failures, so it is looked for as soon as one begins, or its node is back. */
@@ -128,6 +126,14 @@ const updateResponseTimes = (replies: readonly NodeAnswer[], { pace }: MonitorSt
 
 function toActiveAlerts(memory: AlertStates): ActiveAlert[] {
   return activeAlerts(memory)
-    .map(({ alert: { key, severity, title }, since, told }) => ({ key, severity, title, since, told: told !== null }))
+    .map(({ alert: { key, severity, title, nodes, next }, since, told }) => ({
+      key,
+      severity,
+      title,
+      since,
+      told: told !== null,
+      ...(nodes && { nodes }),
+      ...(next && { next }),
+    }))
     .toSorted((a, b) => a.since - b.since);
 }

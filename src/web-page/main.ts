@@ -9,7 +9,6 @@ import { requestRender, setRenderer, model, now } from "./model.ts";
 import { overview, runPage } from "./overview.ts";
 import { signedOutPage, signInPage, watchLinks } from "./sign-in.ts";
 import { followSite, sitePage } from "./site.ts";
-import { startSiteStatus } from "./site-status.ts";
 import { formatClockTime } from "./time.ts";
 
 const path = location.pathname;
@@ -102,9 +101,8 @@ document.documentElement.classList.toggle("wall", isWall);
 if (path === "/sign-in") watchLinks();
 else {
   requestRender();
-  const run = siteRef === null ? runId : await startSiteStatus(siteRef);
   connectStream(
-    { ...siteRef, ...(run !== null && { run }) },
+    { ...siteRef, ...(runId !== null && { run: runId }) },
     {
       state: (state, skew) => {
         Object.assign(model, { state, skew });

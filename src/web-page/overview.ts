@@ -1,9 +1,9 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import { repeat } from "lit-html/directives/repeat.js";
 import type { ClusterSummary, NoticeSummary, RunSummary, PageState } from "../core/command/web-protocol.ts";
-import { submit } from "./actions.ts";
-import { cardView, stateMark, pictureView, stepView } from "./card-view.ts";
-import { model, now } from "./model.ts";
+import { cardView, stateMark, stepView } from "./card-view.ts";
+import { clusterView } from "./cluster-view.ts";
+import { now } from "./model.ts";
 import { sitesView } from "./sites-view.ts";
 import { formatAgo, formatElapsed } from "./time.ts";
 import { renderText } from "./text.ts";
@@ -92,42 +92,6 @@ function noticeView({ id, card }: NoticeSummary, isWall: boolean): TemplateResul
     <h3>${stateMark(card.state, card.question !== null)} ${card.title}</h3>
     ${cardView(isWall ? { ...card, facts: [] } : card, isWall ? null : id)}
   </article>`;
-}
-
-function clusterView({ name, look: check }: ClusterSummary, { runs }: PageState, isWall: boolean): TemplateResult {
-  const state = check === null ? null : check.ok ? "done" : "failed";
-  return html`<article class="card ${state ?? "unknown"}">
-    <h3>${state === null ? nothing : stateMark(state)} ${name}</h3>
-    ${
-      check === null
-        ? html`<p class="verdict">Not checked yet.</p>`
-        : html`<p class="verdict ${state}">${renderText(check.verdict)}</p>
-            ${pictureView(check.picture)} ${check.backups === null ? nothing : backupsView(check.backups)}
-            <p class="who">${checkTime(check, isWall)}</p>`
-    }
-    ${isWall ? nothing : checkButton(name, runs)}
-  </article>`;
-}
-
-const backupsView = ({ ok, text }: NonNullable<NonNullable<ClusterSummary["look"]>["backups"]>): TemplateResult =>
-  html`<p class="${ok ? "who" : "verdict failed"}">Backups: ${renderText(text)}.</p>`;
-
-function checkTime({ at, runId }: NonNullable<ClusterSummary["look"]>, isWall: boolean): TemplateResult {
-  const text = `checked ${formatAgo(now() - at)}`;
-  return isWall || runId === null ? html`${text}` : html`<a href="/runs/${runId}">${text}</a>`;
-}
-
-function checkButton(name: string, runs: readonly RunSummary[]): TemplateResult {
-  const command = `/cluster status ${name}`;
-  const isChecking = runs.some(({ card }) => card.title === command);
-  return html`<button
-    type="button"
-    class="plain"
-    ?disabled=${isChecking || model.link.kind !== "live"}
-    @click=${() => submit(command, true)}
-  >
-    ${isChecking ? `Checking ${name} …` : `Check ${name} now`}
-  </button>`;
 }
 
 function activeRun(run: RunSummary, isWall: boolean): TemplateResult {

@@ -1,37 +1,24 @@
 import { html, type TemplateResult } from "lit-html";
+import type { ListedSite } from "../core/command/site-actions.ts";
 import type { SiteRef } from "../core/command/site-view.ts";
-import type { ActionResult } from "../core/command/web-protocol.ts";
-import { messageOf } from "./actions.ts";
-import { fetchJson } from "./api.ts";
-import { cardView } from "./card-view.ts";
-import { model, now } from "./model.ts";
-import { formatAgo } from "./time.ts";
-import { readText } from "./text.ts";
+import { commandButton } from "./command-button.ts";
+import { describeAge, healthView } from "./health-view.ts";
+import { figureNames, listFigures } from "./sites-view.ts";
 
-let runId: string | null = null;
-let problem: string | null = null;
+/** A site as monitoring saw it last. Its button runs `/site status`, which asks the nodes for the details. */
+export function siteStatusView(listed: ListedSite | null, { cluster, site }: SiteRef): TemplateResult {
+  if (listed === null)
+    return html`<p class="problem" role="alert">${cluster} has no site ${site}, or you may not see it.</p>`;
 
-/** Starts `/site status` for the page of a site. Returns the run that the page must follow; `null` if it was refused. */
-export async function startSiteStatus({ cluster, site }: SiteRef): Promise<string | null> {
-  try {
-    const result = await fetchJson<ActionResult>("/api/submit", { text: `/nonet-site status ${cluster} ${site}` });
-    if (result?.kind === "run") runId = result.runId;
-    if (result?.kind === "answer") problem = readText(result.card.verdict);
-  } catch (error) {
-    problem = messageOf(error);
-  }
-  return runId;
-}
-
-/** The card of that run, without its steps. Its buttons lead to commands that mere viewers may not use. */
-export function siteStatusView(hasButtons: boolean): TemplateResult {
-  const failure = problem ?? model.state?.problem?.message;
-  if (failure !== undefined) return html`<p class="problem" role="alert">${failure}</p>`;
-
-  const run = model.state?.run;
-  if (run?.card.endedAt == null) return html`<p class="none">Checking …</p>`;
-  const actions = run.card.actions.map((action) => ({ ...action, style: "plain" as const }));
-  const nextStep = run.card.state === "done" ? null : run.card.nextStep;
-  return html`${cardView({ ...run.card, checklist: [], facts: [], actions, nextStep }, hasButtons ? runId : null, run.picture)}
-    <p class="who"><a href="/runs/${runId}">checked ${formatAgo(now() - run.card.endedAt)}</a></p>`;
+  const figures = listFigures(listed).map(
+    (value, at) =>
+      html`<div>
+        <dt>${figureNames[at]}</dt>
+        <dd>${value}</dd>
+      </div>`,
+  );
+  return html`${healthView(listed.health)}
+    <p class="who">${describeAge(listed.health)}</p>
+    <dl class="facts">${figures}</dl>
+    ${commandButton("Check now, with traffic and access", `/nonet-site status ${cluster} ${site}`)}`;
 }

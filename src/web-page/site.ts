@@ -14,13 +14,13 @@ import { siteStateView } from "./sites-view.ts";
 export function sitePage({ site, actions, runs, ended, mayConfigure }: SitePage, ref: SiteRef): TemplateResult {
   return html`<article class="card run">
     <h1 id="title" tabindex="-1">${ref.site} on ${ref.cluster}</h1>
-    ${site === null || site.state === "unknown" ? nothing : html`<p>${siteStateView(site.state)}</p>`}
+    ${site === null || site.state === "unknown" ? nothing : html`<p>${siteStateView(site)}</p>`}
     ${siteButtons(actions, ref)} ${openRuns(runs)}
     <div class=${mayConfigure ? "sides" : ""}>
       <div>
         <section aria-labelledby="status">
           <h2 id="status">Status</h2>
-          ${siteStatusView(actions.length > 0)}
+          ${siteStatusView(site, ref)}
         </section>
         ${finishedRuns(ended.slice(0, maxEnded), "Latest changes")}
       </div>

@@ -19,11 +19,8 @@ export async function describeSiteBackups(context: PlanContext, cluster: Cluster
 
   const { now, state } = observed.value;
   const formatAge = (at: number | null) => (at === null ? "–" : formatAgo(now - at));
-  const findTimes = (site: string) => {
-    const found = state.sites.find(({ name }) => name === site);
-    if (found === undefined) return { recoveryPoint: null, proven: null };
-    return { recoveryPoint: state.recoveryPoint, proven: found.proven };
-  };
+  const findTimes = (site: string) =>
+    state.sites.find(({ name }) => name === site) ?? { recoveryPoint: null, proven: null };
 
   return {
     columns: ["saved", "restore tried"],

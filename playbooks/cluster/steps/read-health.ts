@@ -6,21 +6,30 @@ import { describeLock } from "#core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "#core/cards/drawing.ts";
 import { SuggestedCommand } from "#core/command/action.ts";
 import { Table } from "#core/cards/table.ts";
-import { problem, findWorstLevel, isFine, summarizeFindings, type Finding } from "#cluster/observation/finding.ts";
-import { topologyDrawing } from "#cluster/health/consistency/drawing.ts";
-import { clusterConsistency } from "#cluster/health/consistency/rows.ts";
-import { hasTrait, identifyAlert, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
-import { listSiteRows, listUpstreamRows } from "#cluster/health/consistency/visitors.ts";
+import { findWorstLevel, isFine, summarizeFindings, type Finding } from "#cluster/observation/finding.ts";
+import { describeTopology } from "#cluster/health/consistency/drawing.ts";
+import { drawHealth } from "#core/cards/draw-health.ts";
+import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
+import { listUpstreamRows } from "#cluster/health/consistency/visitors.ts";
 import { activeUpstreams } from "#cluster/balancer/ops/facts/nginx-upstreams.ts";
 import { describeBackups } from "#features/backups/checks/observe-backups.ts";
 import { observeValue } from "#cluster/observation/query-node.ts";
 import { findSiteHelp } from "#features/hosting/availability/checks/site-alerts.ts";
 import { observeWithSites } from "#features/hosting/availability/checks/survey-sites.ts";
-import { listOpenProblems, type ActiveAlert, type CheckRound } from "#core/monitoring/monitoring.ts";
+import {
+  assessHealth,
+  listOpenAlerts,
+  toClusterHealth,
+  type ClusterHealth,
+  type Health,
+  type OpenAlert,
+} from "#core/monitoring/health.ts";
+import type { ActiveAlert, CheckRound } from "#core/monitoring/monitoring.ts";
+import type { Observation } from "#core/monitoring/observation.ts";
 import { formatDuration, formatUtcTime } from "#core/util/format.ts";
 import { toPlain } from "#core/util/text.ts";
-import { nodeRowKey, ConsistencyRow, createRow, type ClusterObservation } from "#cluster/observation/observation.ts";
-import { diskSpaceRows, helpfulCommands, leftOutRows } from "#cluster/health/alerts/consistency.ts";
+import { nodeRowKey, ConsistencyRow, type ClusterObservation } from "#cluster/observation/observation.ts";
+import { helpfulCommands, leftOutRows } from "#cluster/health/alerts/consistency.ts";
 import { checkRegion } from "#cluster/health/region/check-region.ts";
 import type { Alert } from "#cluster/observation/alert.ts";
 import { findWayOut } from "#cluster/observation/ways-out.ts";
@@ -32,13 +41,15 @@ import { describeFailoverProofs, FailoverProofs, findFailoverProofs } from "#clu
 import type { Cluster } from "#core/cluster/cluster.ts";
 import type { PlanContext } from "#core/run/playbook.ts";
 import { describeGenerations } from "#playbooks/region/steps/describe-generations.ts";
+import { judgeStatus } from "./judge-status.ts";
 import { Bookings, readBookings } from "./read-bookings.ts";
 import { Safeguard } from "#core/settings/safeguards.ts";
 import { readMissingSafeguards } from "./missing-safeguards.ts";
 
-export const Health = z.object({
+export const ClusterStatus = z.object({
   rows: z.array(ConsistencyRow),
   verdict: z.string(),
+  health: z.custom<ClusterHealth>(),
   locks: z.array(z.string()),
   booked: Bookings.default({ runs: [], returns: [] }),
   drawing: z.custom<TopologyDrawing>(),
@@ -54,17 +65,20 @@ export const Health = z.object({
   /** A line for what each source sees of a region that does not answer. */
   region: z.array(z.string()).default([]),
   sites: z.array(SiteHealth).readonly().default([]),
-  /** Titles of the alerts that are open, the worst first. */
-  alerts: z.array(z.string()).default([]),
+  /** The open alerts that say more than the rows, the worst first. */
+  alerts: z.array(z.object({ title: z.string(), next: SuggestedCommand.exactOptional() })),
   /** Names of the nodes that are drained; a note in their rows says more. */
   drained: z.array(z.string()).default([]),
   /** When each pair last proved that it can fail over. */
   failovers: z.object({ proofs: FailoverProofs, sentence: z.string() }),
 });
-export type Health = z.infer<typeof Health>;
+export type ClusterStatus = z.infer<typeof ClusterStatus>;
 
 /** Asks all nodes and Linode, and adds what monitoring knows. */
-export async function readHealth(context: PlanContext, cluster: Cluster): Promise<{ sentence: string; value: Health }> {
+export async function readHealth(
+  context: PlanContext,
+  cluster: Cluster,
+): Promise<{ sentence: string; value: ClusterStatus }> {
   const { services } = context;
   const { name } = cluster.blueprint;
   const [observation, backups, proofs, booked, missing, generations] = await Promise.all([
@@ -82,20 +96,12 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
   ]);
   const round = await services.monitor.round(name);
   const region = (await checkRegion(context, observation, round?.explainedBy ?? null))?.alert;
-  const rows = [
-    ...(region === undefined
-      ? []
-      : [createRow({ key: region.key, what: "region", findings: [problem("region", {}, region.title)] })]),
-    ...clusterConsistency(observation),
-    ...diskSpaceRows(observation),
-    ...leftOutRows(observation),
-    ...listSiteRows(observation),
-    ...listUpstreamRows(observation),
-  ];
+  const now = services.clock.now();
+  const { rows, seen } = judgeStatus(observation, region, now);
+  const assessment = assessHealth({ round, observation: seen, now });
   const answered = observation.observations.filter(({ failure }) => failure === null).length;
   const locks = (await services.clusters.locks()).filter(({ cluster: of }) => of === null || of === name);
-  const now = services.clock.now();
-  const drawing = topologyDrawing(observation, rows, now);
+  const drawing = drawHealth(describeTopology(observation, rows, now), assessment);
   const all = rows.flatMap((row) => row.findings);
   const since = describeSince(rows, round, now);
   const cause = region ?? findCause(observation);
@@ -104,6 +110,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
   const value = {
     rows,
     verdict: summarizeFindings(all).replace(/^\w+/, (word) => `${word}${since}`),
+    health: toClusterHealth(assessment, cluster.nodes),
     locks: toPlain(locks.map(describeLock)),
     booked,
     drawing,
@@ -112,10 +119,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     region: (region?.facts ?? []).map(([source, view]) => `${source}: ${view}.`),
     sites: observation.sites,
     ...(cause && { incident: `${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
-    // What was just seen of the sites counts, not what monitoring has yet to take back.
-    alerts: listOpenProblems(round)
-      .filter(({ key }) => !hasTrait(parseAlertKey(key), "measuredByStatus"))
-      .map(({ title }) => title),
+    alerts: listFurtherAlerts(assessment.cluster, seen, round),
     drained: listDrained(cluster).map((node) => node.name),
     backups: backups.known ? backups.value : [],
     generations,
@@ -123,6 +127,18 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     failovers: { proofs, sentence: describeFailoverProofs(proofs, now) },
   };
   return { sentence: `${answered} of ${observation.observations.length} nodes answered.`, value };
+}
+
+/** Monitoring reads more than a status does: firewalls, keys, drift, backups. */
+function listFurtherAlerts(health: Health, { problems }: Observation, round: CheckRound | undefined) {
+  const isSeen = ({ key, title }: OpenAlert) =>
+    problems.some(({ alertKey, text }) => alertKey === key || text === title);
+  return listOpenAlerts(health)
+    .filter((alert) => !isSeen(alert))
+    .map(({ key, title }) => {
+      const next = round?.open.find((alert) => alert.key === key)?.next;
+      return { title, ...(next && { next }) };
+    });
 }
 
 /** A repair of the nodes comes before a look at the sites, whose failure may follow from it. */

@@ -6,12 +6,7 @@ import type { Feature } from "../feature.ts";
 export const backups: Feature = {
   checks: [backupCheck],
 
-  summarize(states, { sites = [] }) {
-    const summary = findBackupSummary(states);
-    const { databases = null, files = null } = summary?.recoveryPoints ?? {};
-    const backedUpAt = databases === null || files === null ? null : Math.min(databases, files);
-    return { backups: summary, sites: sites.map((site) => ({ ...site, backedUpAt })) };
-  },
+  summarize: (states) => ({ backups: findBackupSummary(states) }),
 
   createBackgroundJob: (context) => ({
     failure: "The backups of a cluster could not be looked after.",

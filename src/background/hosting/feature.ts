@@ -13,8 +13,8 @@ export const hosting: Feature = {
   // The admin node sends mail when the bot stops checking the cluster.
   listHeartbeats: ({ blueprint }, { role }) => (role === "admin" && blueprint.mail !== undefined ? [botStamp] : []),
 
-  summarize: (states, { siteHealth = [] }) => ({
-    sites: findSiteSummaries(states, siteHealth),
+  summarize: (states) => ({
+    sites: findSiteSummaries(states),
     load: findLoadSummary(states),
   }),
 

@@ -1,19 +1,23 @@
 import type { CallToolResult, McpServer } from "@modelcontextprotocol/server";
 import { z } from "zod";
+import { maxListedSites } from "#core/cards/site-list.ts";
 import { findAgentUse } from "#core/command/agent-use.ts";
 import type { BotApi } from "#core/command/bot-api.ts";
 import type { Caller } from "#core/command/caller.ts";
 import { explainCommands, helpCommandIn } from "#core/command/help.ts";
 import { usage } from "#core/command/options.ts";
+import type { ListedSite } from "#core/command/site-actions.ts";
+import { compareLevels, summarizeHealth, type Health } from "#core/monitoring/health.ts";
 import type { Result } from "#core/run/playbook.ts";
 import { isFinished, type RunView } from "#core/run/run-events.ts";
+import type { Json } from "#core/util/json.ts";
 import { describeRun, toAnswer, toErrorAnswer, type Scrub } from "./answers.ts";
 import type { RequestLimits } from "./limits.ts";
 import { plainText } from "#core/util/text.ts";
 
 /** What the tools of one request work with. */
 export interface ToolContext {
-  readonly api: Pick<BotApi, "commandsFor" | "getOverview" | "submit" | "getRun" | "follow">;
+  readonly api: Pick<BotApi, "commandsFor" | "getOverview" | "getLastStatus" | "submit" | "getRun" | "follow">;
   readonly caller: Caller;
   readonly limits: RequestLimits;
   readonly scrub: Scrub;
@@ -24,7 +28,7 @@ const maxWaitSeconds = 45;
 
 export const instructions = `Nonet runs websites on a cluster of load balancers (lb1, lb2), web servers (web1, …), databases (db1, db2), storage \
 nodes (nfs1, nfs2) and a monitoring node (admin1). You use the slash commands that its operators type in chat.
-Begin with find_commands without a query: it lists the clusters, the open alerts and your commands. Read until you know the cause. An answer's \
+Begin with find_commands without a query: it lists the clusters with their health, the open alerts and your commands. Read until you know the cause. An answer's \
 "suggested" lists the commands that Nonet itself would try next; one that find_commands does not list is for a person with more rights. To \
 change something, propose it: people see the plan in their channel and decide. You cannot approve, so tell your user that a proposal waits \
 there. The resources are runbooks for the usual faults.
@@ -47,7 +51,7 @@ export function addTools(server: McpServer, context: ToolContext): void {
     "find_commands",
     {
       description:
-        "Start here. Without a query: the clusters, their sites, the open alerts, and all commands that you can read or propose. " +
+        "Start here. Without a query: the clusters and their sites with their health, the open alerts, and all commands that you can read or propose. " +
         "With the name of a command: its options and examples. With other words: the commands that fit them.",
       inputSchema: z.object({ query: z.string().optional().describe("A command, a topic or a few words") }),
       annotations: reads,
@@ -101,7 +105,8 @@ export function addTools(server: McpServer, context: ToolContext): void {
   );
 }
 
-async function findCommands({ api, caller }: ToolContext, query: string): Promise<Result> {
+async function findCommands(context: ToolContext, query: string): Promise<Result> {
+  const { api, caller } = context;
   const commands = api.commandsFor(caller);
   if (query.trim() !== "") return explainCommands(commands, query, helpCommandIn(caller.via));
   const { sites, notices } = await api.getOverview(caller);
@@ -113,7 +118,7 @@ async function findCommands({ api, caller }: ToolContext, query: string): Promis
     ok: true,
     verdict: "Options in capitals are required. Give the name of a command as the query to see what they mean.",
     data: {
-      clusters: [...sites].map(([name, listed]) => ({ name, sites: listed.map(({ site }) => site) })),
+      clusters: await Promise.all([...sites].map(([name, listed]) => describeCluster(context, name, listed))),
       alerts: notices.map(({ cluster, severity, title, text }) => ({
         cluster,
         severity,
@@ -125,6 +130,32 @@ async function findCommands({ api, caller }: ToolContext, query: string): Promis
     },
   };
 }
+
+/** Of the sites, only those with a problem get an entry of their own, because hundreds would crowd out the commands. */
+async function describeCluster(
+  { api, caller }: ToolContext,
+  name: string,
+  sites: readonly ListedSite[],
+): Promise<Json> {
+  const status = await api.getLastStatus(name, caller);
+  const unhealthy = sites
+    .filter(({ health }) => health.level !== "healthy")
+    .toSorted((a, b) => compareLevels(a.health.level, b.health.level));
+  return {
+    name,
+    ...(status && { health: abridgeHealth(status.health) }),
+    sites: sites.map(({ site }) => site),
+    unhealthySites: unhealthy.slice(0, maxListedSites).map(({ site, health }) => ({ site, ...abridgeHealth(health) })),
+    unhealthySiteCount: unhealthy.length,
+  };
+}
+
+const abridgeHealth = (health: Health) => ({
+  level: health.level,
+  summary: summarizeHealth(health),
+  checkedAt: health.observedAt === null ? null : new Date(health.observedAt).toISOString(),
+  isStale: health.isStale,
+});
 
 /** Gives a command. If that starts a run, waits until it has ended or waits for people. */
 async function submit(context: ToolContext, line: string, caller: Caller, signal: AbortSignal): Promise<Result> {

@@ -3,9 +3,11 @@ import type { CardAction } from "#core/command/action.ts";
 import type { ListedSite, SiteAction } from "#core/command/site-actions.ts";
 import type { SiteRef } from "#core/command/site-view.ts";
 import { pluralize } from "#core/util/format.ts";
+import { compose, joinText } from "#core/util/text.ts";
 import type { TextLine } from "#render/message/checklist.ts";
 import { sanitizeLine } from "#render/message/text.ts";
 import { actionsBlocks, contextBlocks, headerBlock, plain, proseBlocks } from "./blocks.ts";
+import { describeHealth, healthMarks } from "./home-health.ts";
 
 /** Sites with buttons of their own. Each takes two of the 100 blocks that Slack allows in a view. */
 const maxShownSites = 10;
@@ -32,10 +34,16 @@ export interface HomeSites {
 /** The value of a site's entry in the menu. */
 const keyOf = ({ cluster, site }: SiteRef): string => `${cluster}/${site}`;
 
-/** The sites that get buttons: the one chosen in the menu, then those that fail or are paused, then the others. */
+/** The sites that get buttons: the one chosen in the menu, then those with a problem, then paused ones, then the others. */
 export function selectShownSites(sites: readonly ListedSite[], chosen: string | null): ListedSite[] {
   const rank = (site: ListedSite) =>
-    [keyOf(site) === chosen, site.state === "failing", site.state === "paused", true].indexOf(true);
+    [
+      keyOf(site) === chosen,
+      site.health.level === "critical",
+      site.health.level === "warning",
+      site.state === "paused",
+      true,
+    ].indexOf(true);
   return sites.toSorted((a, b) => rank(a) - rank(b)).slice(0, maxShownSites);
 }
 
@@ -75,15 +83,17 @@ const toButton = (site: SiteRef, { label, command }: SiteAction): CardAction => 
   fields: [],
 });
 
-const marks = { serving: "✓", idle: "✓", paused: "–", closed: "–", failing: "✗", unknown: "·" } as const;
-
-/** `✓ shop · serving · 2 of 310 requests failed in the last ten minutes · release 2026-01-01-100000`. */
-function siteLine({ state, summary }: ListedSite, name: string): TextLine {
-  const parts = [summary === null && state === "unknown" ? "not checked yet" : state];
-  if (summary !== null && summary.errors > 0)
+/** `✓ shop · serving · healthy, checked at 14:05 UTC · 2 of 310 requests failed in the last ten minutes · release 2026-01-01-100000`. */
+function siteLine({ state, health, summary }: ListedSite, name: string): TextLine {
+  const isShut = health.level === "healthy" && (state === "paused" || state === "closed");
+  const parts = [...(state === "unknown" ? [] : [state]), describeHealth(health)];
+  if (state !== "unknown" && summary !== null && summary.errors > 0)
     parts.push(`${summary.errors} of ${pluralize(summary.requests, "request")} failed in the last ten minutes`);
   if (summary?.release) parts.push(`release ${sanitizeLine(summary.release, 80)}`);
-  return { strong: `${marks[state]} ${name}`, plain: ` · ${parts.join(" · ")}` };
+  return {
+    strong: `${isShut ? "–" : healthMarks[health.level]} ${name}`,
+    plain: compose` · ${joinText(parts, " · ")}`,
+  };
 }
 
 function menuBlocks(all: readonly ListedSite[], shown: number, nameSite: (site: SiteRef) => string): KnownBlock[] {

@@ -13,10 +13,11 @@ import { fitLinesWithOverflow } from "#render/message/fit-lines.ts";
 import { sanitizeLine, truncateLine } from "#render/message/text.ts";
 import { stateSymbols } from "#render/terminal.ts";
 import type { HomeCommand } from "./home-commands.ts";
+import { describeHealth, healthMarks } from "./home-health.ts";
 import { siteBlocks, type HomeSites } from "./home-sites.ts";
 import { actionsBlocks, headerBlock, proseBlocks, slackProseSize } from "./blocks.ts";
 
-/** A cluster and its last check; `undefined` before the first one. */
+/** A cluster and its last check; `undefined` if the person has just lost the right to see it. */
 interface ClusterHealth {
   readonly name: string;
   readonly status: LastStatus | undefined;
@@ -111,12 +112,10 @@ export function isWaitingFor({ state, approval }: RunView, person: string | null
 }
 
 /** `✓ demo · healthy, checked at 14:05 UTC`. */
-function clusterLine({ name, status }: ClusterHealth): TextLine {
-  const mark = status === undefined ? "·" : stateSymbols[status.ok ? "done" : "failed"][0];
-  const health = status === undefined ? "not checked yet" : status.ok ? "healthy" : sanitizeLine(status.verdict, 300);
-  const checked = status === undefined ? "" : compose`, checked at ${asTime(status.at)}`;
-  return { strong: `${mark} ${sanitizeLine(name, 60)}`, plain: compose` · ${health}${checked}` };
-}
+const clusterLine = ({ name, status }: ClusterHealth): TextLine => ({
+  strong: `${healthMarks[status?.health.level ?? "unknown"]} ${sanitizeLine(name, 60)}`,
+  plain: status === undefined ? "" : compose` · ${describeHealth(status.health)}`,
+});
 
 /** `Backups: everything up to 2026-01-01 14:05 UTC can be restored`. */
 const backupLine = ({ status }: ClusterHealth): TextLine[] =>

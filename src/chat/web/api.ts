@@ -71,8 +71,8 @@ export function apiRoutes(api: BotApi, onChange: () => void): Hono<Authenticated
   app.get("/runs/:id/picture.svg", async (context) => {
     return svgResponse(context, pictureOf(await api.getRun(context.req.param("id"), context.var.caller)));
   });
-  // The URL contains the time of the check, so that browsers do not show an older picture.
-  app.get("/clusters/:name/:at/picture.svg", async (context) => {
+  // The URL contains a hash of the picture, so that browsers do not show an older picture.
+  app.get("/clusters/:name/:hash/picture.svg", async (context) => {
     const check = await api.getLastStatus(context.req.param("name"), context.var.caller);
     return svgResponse(context, check?.drawing ?? null);
   });

@@ -44,7 +44,7 @@ export function createStateReader(
     ]);
     return {
       name: api.nameOf(caller) ?? "",
-      clusters: await Promise.all(overview.clusters.map((name) => toClusterSummary(api, name, caller))),
+      clusters: (await Promise.all(overview.clusters.map((name) => toClusterSummary(api, name, caller)))).flat(),
       sites: [...overview.sites.values()].flat(),
       mayReadAudit: api.commandsFor(caller).some(({ name }) => name === "audit head"),
       runs: overview.runs.map(toRunSummary),
@@ -58,9 +58,11 @@ export function createStateReader(
   };
 }
 
+const hashJson = (value: object): string =>
+  createHash("sha256").update(JSON.stringify(value)).digest("base64url").slice(0, 22);
+
 /** Equal for equal states, also after a restart. */
-export const stateHash = (state: PageState): string =>
-  createHash("sha256").update(JSON.stringify(state)).digest("base64url").slice(0, 22);
+export const stateHash = (state: PageState): string => hashJson(state);
 
 const toSitePage = ({ runs, ...rest }: SiteOverview): SitePage => ({
   ...rest,
@@ -68,14 +70,16 @@ const toSitePage = ({ runs, ...rest }: SiteOverview): SitePage => ({
   ended: runs.filter(isFinished).map(toRunSummary),
 });
 
-async function toClusterSummary(api: BotApi, name: string, caller: Caller): Promise<ClusterSummary> {
-  const look = await api.getLastStatus(name, caller);
-  if (look === undefined) return { name, look: null };
-  const { drawing, backups: all, ...status } = look;
-  const backups = all === null ? null : { ok: all.ok, text: all.text };
-  const src = `/api/clusters/${name}/${drawing?.kind === "topology" ? drawing.at : look.at}/picture.svg`;
-  const picture = drawing === null ? null : { src, alt: altText(drawing) };
-  return { name, look: { ...status, backups, picture } };
+/** Empty if the person has just lost the right to see the cluster. */
+async function toClusterSummary(api: BotApi, name: string, caller: Caller): Promise<ClusterSummary[]> {
+  const status = await api.getLastStatus(name, caller);
+  if (status === undefined) return [];
+  const { drawing, runId } = status;
+  const { nodes, ...health } = status.health;
+  const backups = status.backups && { ok: status.backups.ok, text: status.backups.text };
+  // A picture that has changed gets another URL, so that the browser loads it at once.
+  const picture = drawing && { src: `/api/clusters/${name}/${hashJson(drawing)}/picture.svg`, alt: altText(drawing) };
+  return [{ name, health, nodes, runId, picture, backups }];
 }
 
 function toPictureRef(view: RunView): PictureRef | null {

@@ -44,7 +44,7 @@ export const isOfKind = ({ subject }: Finding, ...kinds: readonly AlertKind[]): 
   subject !== undefined && kinds.includes(subject.kind);
 
 /** The worst level of a problem or an unknown value among these. */
-export const findWorstLevel = (findings: readonly Finding[]): Level | undefined =>
+export const findWorstLevel = (findings: readonly Finding[]): (typeof problemLevels)[number] | undefined =>
   problemLevels.find((level) => findings.some((finding) => finding.level === level));
 
 /** Whether there is neither a problem nor an unknown value. */

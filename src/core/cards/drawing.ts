@@ -13,24 +13,32 @@ export type Drawing =
   | AvailabilityDrawing
   | CapacityDrawing;
 
-/** Health of a node or role. `split`: two nodes are active where only one may be. What is unknown is never `fine`. */
-export type HealthState = "fine" | "degraded" | "split" | "unknown" | "down";
+/**
+ * The sign of a cluster, a node or a role in a picture. `degraded` stands for a warning. `split`: two nodes are active where only one may be.
+ * `down`: the machine is off. What is unknown is never `fine`.
+ */
+export type HealthState = "fine" | "degraded" | "critical" | "split" | "unknown" | "down";
 
-/** The state of a cluster. */
-export interface TopologyDrawing {
+/** The nodes of a cluster, which of them are active, and the traffic between them. */
+export interface Topology {
   readonly kind: "topology";
   /** The cluster's name. */
   readonly cluster: string;
   /** Its private network: `10.10.0.0/24`. */
   readonly vlan: string;
   readonly at: number;
+  /** At least one of each role. */
+  readonly nodes: readonly Pick<TopologyNode, "name" | "role" | "place">[];
+  readonly duties: readonly RoleAssignment[];
+  readonly flows: readonly TopologyFlow[];
+}
+
+/** A cluster with its health and that of its nodes. */
+export interface TopologyDrawing extends Topology {
   /** The summary, one line. */
   readonly verdict: string;
   readonly condition: HealthState;
-  /** At least one of each role. */
   readonly nodes: readonly TopologyNode[];
-  readonly duties: readonly RoleAssignment[];
-  readonly flows: readonly TopologyFlow[];
 }
 
 /** A node and its problems. */

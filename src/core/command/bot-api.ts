@@ -7,6 +7,7 @@ import type { RunView } from "../run/run-events.ts";
 import type { Lock } from "../cards/run-queue-position.ts";
 import type { Option } from "./option.ts";
 import type { ChannelRef } from "../run/notifier.ts";
+import type { ClusterHealth } from "../monitoring/health.ts";
 import type { BackupSummary } from "../monitoring/monitoring.ts";
 import type { Notice } from "../monitoring/notice.ts";
 import type { PlainResult } from "../run/playbook.ts";
@@ -101,11 +102,10 @@ export interface SiteOverview {
   readonly mayConfigure: boolean;
 }
 
-/** Health of a cluster by the last `/cluster status` or by monitoring. `at` is in milliseconds since 1970. */
+/** The health of a cluster by monitoring, or by a `/cluster status` that is newer. */
 export interface LastStatus {
-  readonly at: number;
-  readonly ok: boolean;
-  readonly verdict: string;
+  readonly health: ClusterHealth;
+  /** `null` before the first check. */
   readonly drawing: Drawing | null;
   /** The run that checked it; `null` for monitoring. */
   readonly runId: string | null;

@@ -1,3 +1,4 @@
+import type { Health } from "../monitoring/health.ts";
 import type { SiteSummary } from "../monitoring/monitoring.ts";
 import type { Option } from "./option.ts";
 import type { SiteRef } from "./site-view.ts";
@@ -7,10 +8,16 @@ export interface ListedSite extends SiteRef {
   /** `false` for the unnamed site under the older key `site`, which has no page. */
   readonly isHosted: boolean;
   readonly hasRepository: boolean;
-  /** Also follows a pause or a resume that monitoring has not seen yet. A site is `closed` until it is installed. */
-  readonly state: SiteSummary["state"] | "closed";
-  /** `null` before monitoring has checked it. */
+  /**
+   * What its visitors get: it is `idle` without requests or pages, `failing` when it is down or has errors, and `closed` until it is
+   * installed. Also follows a pause or a resume that monitoring has not seen yet.
+   */
+  readonly state: "serving" | "idle" | "paused" | "closed" | "failing" | "unknown";
+  readonly health: Health;
+  /** `null` before monitoring has counted its requests. */
   readonly summary: SiteSummary | null;
+  /** Everything that was written before this time can be restored; `null` before its first backup. */
+  readonly backedUpAt: number | null;
 }
 
 /** A button of a site that somebody may use. It gives its command with the cluster, the site and the values of its fields. */

@@ -1,5 +1,6 @@
 import type { ListedSite, SiteAction } from "./site-actions.ts";
 import type { Card } from "../cards/card.ts";
+import type { Health } from "../monitoring/health.ts";
 import type { AuditPage } from "../run/audit.ts";
 import type { Failure, RefusedField } from "../util/errors.ts";
 import type { Text } from "../util/text.ts";
@@ -42,17 +43,15 @@ export interface PictureRef {
 /** A cluster with the result of its last check. */
 export interface ClusterSummary {
   readonly name: string;
+  readonly health: Health;
+  /** By the name of the node. */
+  readonly nodes: Readonly<Record<string, Health>>;
+  /** The run that checked it; `null` for monitoring. */
+  readonly runId: string | null;
   /** `null` before the first check. */
-  readonly look: {
-    /** The run that checked it; `null` for monitoring. */
-    readonly runId: string | null;
-    readonly at: number;
-    readonly ok: boolean;
-    readonly verdict: string;
-    readonly picture: PictureRef | null;
-    /** `null` without backups. */
-    readonly backups: { readonly ok: boolean; readonly text: string } | null;
-  } | null;
+  readonly picture: PictureRef | null;
+  /** `null` without backups. */
+  readonly backups: { readonly ok: boolean; readonly text: string } | null;
 }
 
 /** An unacknowledged notice. */

@@ -1,17 +1,11 @@
 import type { BackupKind } from "../cluster/backup-access.ts";
 import { type PastAlert } from "./availability.ts";
-import type { TopologyDrawing } from "../cards/drawing.ts";
+import type { Topology } from "../cards/drawing.ts";
 import type { SuggestedCommand } from "../command/action.ts";
 import type { Json } from "../util/json.ts";
-import {
-  severities,
-  type Notice,
-  type NoticeResolution,
-  type NoticeInput,
-  type NoticeUpdate,
-  type Severity,
-} from "./notice.ts";
+import { type Notice, type NoticeResolution, type NoticeInput, type NoticeUpdate, type Severity } from "./notice.ts";
 import type { ResourceUse, MemoryUse } from "./capacity.ts";
+import type { ObservedProblem } from "./observation.ts";
 import type { SiteHealth } from "./site-health.ts";
 import type { StateSample } from "./metric-history.ts";
 
@@ -24,6 +18,10 @@ export interface ActiveAlert {
   readonly since: number;
   /** Whether a notice was sent. None is sent for muted alerts, nor for those that a run explains. */
   readonly told: boolean;
+  /** The nodes that it is about, where its key names none. */
+  readonly nodes?: readonly string[];
+  /** The command that helps. */
+  readonly next?: SuggestedCommand;
 }
 
 /** A periodic check. */
@@ -38,10 +36,10 @@ interface CheckSchedule {
 export interface ClusterSnapshot {
   /** Milliseconds since 1970. */
   readonly at: number;
-  readonly ok: boolean;
-  readonly verdict: string;
+  /** What was wrong with its nodes, or unknown. Earlier versions stored none. */
+  readonly problems?: readonly ObservedProblem[];
   /** Identical within a minute unless something changes, so that its picture can be cached. */
-  readonly drawing: TopologyDrawing;
+  readonly drawing: Topology;
 }
 
 /** The backups of a cluster, as monitoring saw them last. Times are milliseconds since 1970. */
@@ -61,15 +59,11 @@ export interface BackupSummary {
 /** A site in the last ten minutes, as monitoring saw it. Times are milliseconds since 1970. */
 export interface SiteSummary {
   readonly name: string;
-  /** `idle` without requests or pages, `failing` when it is down or has errors. */
-  readonly state: "serving" | "idle" | "paused" | "failing" | "unknown";
   readonly visitors: number;
   readonly requests: number;
   readonly errors: number;
   readonly release: string | null;
   readonly certificateUntil: number | null;
-  /** Everything that was written before can be restored. */
-  readonly backedUpAt: number | null;
 }
 
 /** Its pair or Linode boots a lost node within that time. */
@@ -107,6 +101,8 @@ export interface CheckRound {
   readonly cluster: string;
   readonly at: number;
   readonly tookMs: number;
+  /** The configured time between two rounds. Earlier versions stored none. */
+  readonly intervalMs?: number;
   /** Number of nodes. */
   readonly nodes: number;
   /** Names of unreachable nodes. */
@@ -133,12 +129,6 @@ export interface CheckRound {
   /** By the names of nodes. */
   readonly losses?: Readonly<Record<string, NodeLoss>>;
 }
-
-/** The open alerts with which a cluster is not healthy, the worst first. */
-export const listOpenProblems = (round: Pick<CheckRound, "open"> | undefined): ActiveAlert[] =>
-  (round?.open ?? [])
-    .filter(({ severity }) => severity !== "info")
-    .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity));
 
 /** Reads monitoring results. */
 export interface MonitorReader {

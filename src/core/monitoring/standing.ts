@@ -1,9 +1,10 @@
 import type { SuggestedCommand } from "../command/action.ts";
 import { joinWithAnd, pluralize } from "../util/format.ts";
 import { findScope, isAboutRoles, parseAlertKey } from "./alert-kinds.ts";
-import { listOpenProblems, type ActiveAlert, type CheckRound } from "./monitoring.ts";
+import { assessHealth, listOpenAlerts, type OpenAlert } from "./health.ts";
+import type { ActiveAlert, CheckRound } from "./monitoring.ts";
 
-/** What is wrong with a cluster by the last round of its monitoring. Each new message about the cluster says it. */
+/** The open alerts of `assessHealth`, worded for the end of a message. Each new message about the cluster says it. */
 export interface Standing {
   /** Whole sentences. */
   readonly text: string;
@@ -35,18 +36,26 @@ export function summarizeAlerts(alerts: readonly Pick<ActiveAlert, "key" | "titl
 }
 
 /** `null` if no alert is open and visitors are served. */
-export function findStanding(round: Pick<CheckRound, "open" | "outage" | "repairs"> | undefined): Standing | null {
-  const problems = listOpenProblems(round);
-  const outage = round?.outage ?? null;
-  if (problems.length === 0 && outage === null) return null;
+export function findStanding(round: CheckRound | undefined): Standing | null {
+  if (round === undefined) return null;
+  const alerts = listOpenAlerts(assessHealth({ round, now: round.at }).cluster);
+  return toStanding(alerts, round.outage ?? null, round);
+}
+
+function toStanding(
+  alerts: readonly OpenAlert[],
+  outage: string | null,
+  { repairs = [] }: CheckRound,
+): Standing | null {
+  if (alerts.length === 0 && outage === null) return null;
   const causes = summarizeAlerts(
-    problems.filter(({ key }) => outage === null || parseAlertKey(key).kind !== "site down"),
+    alerts.filter(({ key }) => outage === null || parseAlertKey(key).kind !== "site down"),
   );
   return {
     text: `${outage ?? ""} ${causes && `Still wrong: ${causes}.`}`.trim(),
     isOutage: outage !== null,
-    isUrgent: problems.some(({ key, severity }) => severity === "critical" || findScope(parseAlertKey(key)) === "role"),
-    repairs: round?.repairs ?? [],
+    isUrgent: alerts.some(({ key, level }) => level === "critical" || findScope(parseAlertKey(key)) === "role"),
+    repairs,
   };
 }
 
@@ -54,13 +63,13 @@ export function findStanding(round: Pick<CheckRound, "open" | "outage" | "repair
  * The standing for a run of one site, whose customer may read it: the alerts of that site, and those of the roles that serve it. Other
  * alerts and the sentence about an outage may name other sites.
  */
-export function findSiteStanding(round: Parameters<typeof findStanding>[0], site: string): Standing | null {
-  const subjects = (round?.open ?? []).map((alert) => ({ alert, ...parseAlertKey(alert.key) }));
-  const relevant = subjects.filter(
-    (one) => isAboutRoles(one) || (one.kind === "site certificate" ? one.detail : one.site) === site,
-  );
-  const standing = findStanding({ open: relevant.map(({ alert }) => alert), repairs: round?.repairs ?? [] });
-  const down = subjects.filter(({ kind }) => kind === "site down");
-  const isOthersOutage = down.length > 0 && down.every((one) => one.site !== site);
-  return standing && { ...standing, isOutage: typeof round?.outage === "string" && !isOthersOutage };
+export function findSiteStanding(round: CheckRound, site: string): Standing | null {
+  const { cluster, ofSite } = assessHealth({ round, now: round.at });
+  const own = new Set(listOpenAlerts(ofSite(site)).map(({ key }) => key));
+  const all = listOpenAlerts(cluster).map((alert) => ({ ...alert, ...parseAlertKey(alert.key) }));
+  const relevant = all.filter((alert) => own.has(alert.key) || isAboutRoles(alert));
+  const standing = toStanding(relevant, null, round);
+  const down = all.filter(({ kind }) => kind === "site down");
+  const isOthersOutage = down.length > 0 && down.every(({ key }) => !own.has(key));
+  return standing && { ...standing, isOutage: typeof round.outage === "string" && !isOthersOutage };
 }

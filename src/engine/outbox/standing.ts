@@ -1,3 +1,4 @@
+import { hasExpired } from "#core/monitoring/health.ts";
 import type { CheckRound } from "#core/monitoring/monitoring.ts";
 import { findSiteStanding, findStanding, type Standing } from "#core/monitoring/standing.ts";
 import { RateLimitedError, type TextMessage } from "#core/run/notifier.ts";
@@ -9,9 +10,6 @@ import { followsStanding } from "./writes.ts";
 /** Milliseconds for which a result waits for monitoring, and between two looks. */
 const waitMs = { longest: 15_000, step: 200 };
 
-/** Milliseconds after which a round says nothing about the present: monitoring has been turned off. */
-const outdatedMs = 2 * 3_600_000;
-
 /** The last round of the cluster that an outbox row is about. */
 async function readRound(sql: Sql, row: Row): Promise<CheckRound | undefined> {
   const found = await sql.get(
@@ -20,14 +18,14 @@ async function readRound(sql: Sql, row: Row): Promise<CheckRound | undefined> {
     [row["run_id"] ?? null, row["notice_id"] ?? null],
   );
   const round = JSON.parse(String(found?.["round"] ?? "null")) as CheckRound | null;
-  return round === null || Number(row["at"]) - round.at >= outdatedMs ? undefined : round;
+  return round === null || hasExpired(round, Number(row["at"])) ? undefined : round;
 }
 
 /** What is wrong besides. A message about a run of one site names no other site. */
 export async function readStanding(sql: Sql, row: Row): Promise<Standing | null> {
   const round = await readRound(sql, row);
   const standing = findStanding(round);
-  if (standing === null) return null;
+  if (round === undefined || standing === null) return null;
   const run = await sql.get("select input from runs where id = ? or id in (select run_id from notices where id = ?)", [
     row["run_id"] ?? null,
     row["notice_id"] ?? null,

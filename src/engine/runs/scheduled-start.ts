@@ -2,7 +2,7 @@ import { type StartTime } from "#core/run/run-events.ts";
 import { describeLock } from "#core/cards/run-queue-position.ts";
 import { asStartTime } from "#core/command/start-time.ts";
 import { hasTrait, parseAlertKey } from "#core/monitoring/alert-kinds.ts";
-import { listOpenProblems, type ActiveAlert } from "#core/monitoring/monitoring.ts";
+import { assessHealth, type HealthLevel } from "#core/monitoring/health.ts";
 import type { Plan } from "#core/run/plan.ts";
 import type { PlanContext, Run } from "#core/run/playbook.ts";
 import { OpsError } from "#core/util/errors.ts";
@@ -59,8 +59,8 @@ function isRemedy({ playbook, creates, deletes }: Plan, alertKey: string): boole
 }
 
 /** A new release wants other files and rules than the nodes have. One that keeps a service from starting has an alert of its own. */
-const mayFollowUpdate = ({ key, severity }: ActiveAlert): boolean =>
-  severity === "warning" && hasTrait(parseAlertKey(key), "followsUpdate");
+const mayFollowUpdate = (key: string, level: HealthLevel): boolean =>
+  level === "warning" && hasTrait(parseAlertKey(key), "followsUpdate");
 
 /** What monitoring has found; a cluster that is yet to be built has nothing to find. */
 async function findProblem(
@@ -73,13 +73,14 @@ async function findProblem(
   if (Object.keys((await clusters.inventory(cluster))?.nodes ?? {}).length === 0) return null;
   for (const end = clock.now() + freshMs; clock.now() < end; await clock.sleep(2000, signal)) {
     const round = await monitor.round(cluster);
-    if (round?.snapshot == null || clock.now() - round.snapshot.at > freshMs) continue;
-    const problems = listOpenProblems(round);
-    const problem = problems.find((alert) => !isRemedy(plan, alert.key) && !(awaitsBuild && mayFollowUpdate(alert)));
-    // Overload alone spoils the status.
-    const isOverloaded = problems.some(({ key }) => parseAlertKey(key).kind === "site overloaded");
-    if ((round.snapshot.ok || isOverloaded) && problem === undefined) return null;
-    return `${cluster} is not healthy (${problem?.title ?? round.snapshot.verdict})`;
+    const { reasons, observedAt } = assessHealth({ round, now: clock.now() }).cluster;
+    if (observedAt === null || clock.now() - observedAt > freshMs) continue;
+    // An overloaded site also fails some of its checks.
+    const isOverloaded = reasons.some(({ alertKey }) => alertKey && parseAlertKey(alertKey).kind === "site overloaded");
+    const problem = reasons.find(({ alertKey: key, level }) =>
+      key === null ? !isOverloaded : !isRemedy(plan, key) && !(awaitsBuild && mayFollowUpdate(key, level)),
+    );
+    return problem === undefined ? null : `${cluster} is not healthy (${problem.text})`;
   }
   return `monitoring does not know whether ${cluster} is healthy`;
 }

@@ -6,16 +6,20 @@ import type { Theme } from "./theme.ts";
 export const borders: Readonly<Record<HealthState, Readonly<Record<string, string | number>>>> = {
   fine: { "stroke-width": 1.5 },
   degraded: { "stroke-width": 3 },
+  critical: { "stroke-width": 4 },
   split: { "stroke-width": 3, "stroke-dasharray": "14 3" },
   unknown: { "stroke-width": 2, "stroke-dasharray": "3 4" },
   down: { "stroke-width": 3 },
 };
 
+/** The word beside an icon. Pictures use the words of alerts, whose lesser severity is `warning`. */
+export const nameCondition = (condition: HealthState): string => (condition === "degraded" ? "warning" : condition);
+
 /** The colour of the border. */
 export const borderColor = (condition: HealthState, { conditions, faint, ink }: Theme): string =>
   condition === "unknown" ? faint : condition === "down" ? ink : conditions[condition].fill;
 
-/** Draws a status icon centred on a point: check mark, warning triangle, split diamond, question mark, cross. */
+/** Draws a status icon centred on a point: check mark, warning triangle, alarm disc, split diamond, question mark, cross. */
 export function drawStatusIcon(svg: SvgBuilder, condition: HealthState, x: number, y: number, theme: Theme): void {
   const { fill, sign } = theme.conditions[condition];
   const edge = { stroke: theme.ink, "stroke-width": 1 };
@@ -27,6 +31,9 @@ export function drawStatusIcon(svg: SvgBuilder, condition: HealthState, x: numbe
     case "degraded":
       svg.path(`M${x} ${y - 12}L${x + 13} ${y + 10}H${x - 13}Z`, { ...edge, fill, "stroke-linejoin": "round" });
       return svg.path(`M${x} ${y - 4}V${y + 2}M${x} ${y + 6}V${y + 6.2}`, line);
+    case "critical":
+      svg.element("circle", { cx: x, cy: y, r: 12, fill, ...edge });
+      return svg.path(`M${x} ${y - 6}V${y + 1}M${x} ${y + 6}V${y + 6.2}`, { ...line, "stroke-width": 3.5 });
     case "split":
       svg.path(`M${x - 2} ${y - 12}L${x - 14} ${y}L${x - 2} ${y + 12}Z`, { ...edge, fill });
       return svg.path(`M${x + 2} ${y - 12}L${x + 14} ${y}L${x + 2} ${y + 12}Z`, { ...edge, fill });

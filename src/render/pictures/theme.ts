@@ -50,6 +50,7 @@ export const themes = {
     conditions: {
       fine: { fill: "#009e73", sign: "#ffffff", tint: "#ffffff" },
       degraded: { fill: "#e69f00", sign: "#1b1f24", tint: "#fff4db" },
+      critical: { fill: "#c1121f", sign: "#ffffff", tint: "#ffe0e0" },
       split: { fill: "#d55e00", sign: "#000000", tint: "#ffe6d6" },
       unknown: { fill: "#e4e7eb", sign: "#1b1f24", tint: "#eceff2" },
       down: { fill: "#1b1f24", sign: "#ffffff", tint: "#dde1e6" },
@@ -71,6 +72,7 @@ export const themes = {
     conditions: {
       fine: { fill: "#2fc99b", sign: "#11151b", tint: "#313743" },
       degraded: { fill: "#f0b840", sign: "#11151b", tint: "#4a3d1c" },
+      critical: { fill: "#ff7b7b", sign: "#11151b", tint: "#5a2226" },
       split: { fill: "#ff8a3d", sign: "#11151b", tint: "#57301a" },
       unknown: { fill: "#596373", sign: "#ffffff", tint: "#262b34" },
       down: { fill: "#f1f3f6", sign: "#11151b", tint: "#11151b" },

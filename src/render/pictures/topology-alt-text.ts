@@ -1,6 +1,7 @@
 import type { HealthState, RoleAssignment, TopologyDrawing, TopologyFlow, TopologyNode } from "#core/cards/drawing.ts";
 import { joinWithAnd, pluralize } from "#core/util/format.ts";
 import { utcMoment } from "./scale.ts";
+import { nameCondition } from "./status-icons.ts";
 
 /** `address 10.10.0.20: db1`. */
 export function formatAssignment({ what, holders, condition }: RoleAssignment): string {
@@ -8,7 +9,7 @@ export function formatAssignment({ what, holders, condition }: RoleAssignment): 
   return `${what}: ${joinWithAnd(holders)}${condition === "unknown" ? ", other nodes unknown" : ""}`;
 }
 
-const worst: readonly HealthState[] = ["split", "down", "degraded", "unknown"];
+const worst: readonly HealthState[] = ["split", "down", "critical", "degraded", "unknown"];
 
 /** Describes a cluster as text, the worst problems first. */
 export function topologyAltText(drawing: TopologyDrawing): string[] {
@@ -16,7 +17,7 @@ export function topologyAltText(drawing: TopologyDrawing): string[] {
   const problems = worst.flatMap((condition) => {
     const affected = nodes.filter((node) => node.condition === condition);
     const names = affected.map((node) => describeNode(node, verdict));
-    return names.length === 0 ? [] : [`${condition}: ${names.join(", ")}.`];
+    return names.length === 0 ? [] : [`${nameCondition(condition)}: ${names.join(", ")}.`];
   });
   const fine = nodes.filter(({ condition }) => condition === "fine").length;
   const places = Map.groupBy(nodes, ({ place }) => place);

@@ -1,6 +1,6 @@
 import type { Role } from "#core/cluster/cluster.ts";
 import type { TopologyDrawing, TopologyFlow } from "#core/cards/drawing.ts";
-import { borderColor, borders, drawArrow, drawStatusIcon } from "./status-icons.ts";
+import { borderColor, borders, drawArrow, drawStatusIcon, nameCondition } from "./status-icons.ts";
 import { SvgBuilder } from "./svg.ts";
 import {
   nodeBadges,
@@ -120,7 +120,7 @@ function drawGroup(
     svg.rect(at, { rx: 7, fill: tint, stroke: borderColor(condition, theme), ...borders[condition] });
     drawStatusIcon(svg, condition, at.x + 23, at.y + 31, theme);
     svg.text(at.x + 46, at.y + 28, name, { size: 17, weight: "bold", fill: theme.ink }, at.width - 54);
-    svg.text(at.x + 46, at.y + 48, condition, { size: 15, fill: theme.ink }, at.width - 54);
+    svg.text(at.x + 46, at.y + 48, nameCondition(condition), { size: 15, fill: theme.ink }, at.width - 54);
     for (const [index, assignment] of nodeBadges(node, assignments).entries()) {
       const badge = { x: at.x + 8, y: at.y + 61 + index * 26, width: at.width - 16, height: 22 };
       const { condition: health, badge: name } = assignment;

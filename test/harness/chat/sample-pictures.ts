@@ -9,7 +9,10 @@ import type {
 } from "#core/cards/drawing.ts";
 import type { Probe, ProbeName } from "#core/cluster/outage.ts";
 import { minuteMs } from "#core/util/time-units.ts";
-import { topologyDrawing } from "#cluster/health/consistency/drawing.ts";
+import { drawHealth } from "#core/cards/draw-health.ts";
+import { assessHealth } from "#core/monitoring/health.ts";
+import { describeTopology } from "#cluster/health/consistency/drawing.ts";
+import { listObservedProblems } from "#cluster/health/consistency/problems.ts";
 import { clusterConsistency } from "#cluster/health/consistency/rows.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import { edit, off, seen, split, unreachable, widened } from "../fixtures/observations.ts";
@@ -17,15 +20,19 @@ import { edit, off, seen, split, unreachable, widened } from "../fixtures/observ
 /** 25 November 2026, noon. */
 const noon = Date.UTC(2026, 10, 25, 12);
 
-const topology = (of: ClusterObservation): TopologyDrawing =>
-  topologyDrawing(of, clusterConsistency(of), noon + 5 * minuteMs);
+/** The picture of a cluster without open alerts. */
+export function drawObservation(of: ClusterObservation, at = noon + 5 * minuteMs): TopologyDrawing {
+  const rows = clusterConsistency(of);
+  const observation = { at, problems: listObservedProblems(of, rows), sites: [], checked: [] };
+  return drawHealth(describeTopology(of, rows, at), assessHealth({ round: undefined, observation, now: at }));
+}
 
 /** Recorded clusters with different problems. */
 export const clusters = {
-  healthy: topology(seen(["healthy"])),
-  degraded: topology(degraded()),
-  split: topology(split()),
-  unknown: topology(unreachable(unreachable(seen(["healthy"]), "nfs1"), "nfs2")),
+  healthy: drawObservation(seen(["healthy"])),
+  degraded: drawObservation(degraded()),
+  split: drawObservation(split()),
+  unknown: drawObservation(unreachable(unreachable(seen(["healthy"]), "nfs1"), "nfs2")),
 };
 
 function degraded(): ClusterObservation {
@@ -35,7 +42,7 @@ function degraded(): ClusterObservation {
 
 /** A cluster with a number of web servers, the last of which is unreachable. */
 export const wide = (web: number): TopologyDrawing =>
-  topology(unreachable(widened(seen(["healthy"]), web), `web${web}`));
+  drawObservation(unreachable(widened(seen(["healthy"]), web), `web${web}`));
 
 /** Two hours with a sample every 30 seconds. */
 const samples = (lagAt: (index: number) => LagSample[1]): LagSample[] =>

@@ -84,7 +84,7 @@ export async function buildByKeyboard(page: Page, onPage: PageHandler): Promise<
 export async function visitPages({ url }: WebHarness, page: Page, phone: Page, onPage: PageHandler): Promise<void> {
   await page.goto(url);
   await page.getByRole("button", { name: "Check demo now" }).click();
-  await page.getByText("consistent").first().waitFor();
+  await page.getByText("healthy", { exact: true }).first().waitFor();
   await onPage(page, "overview");
   await page.getByLabel("Command", { exact: true }).fill("/runs list");
   await page.keyboard.press("Enter");
@@ -99,7 +99,7 @@ export async function visitPages({ url }: WebHarness, page: Page, phone: Page, o
   await phone.getByText("Waiting for approval").waitFor();
   await onPage(phone, "phone");
   await page.goto(`${url}/sites/demo/shop`);
-  await page.getByRole("link", { name: "checked" }).waitFor();
+  await page.getByRole("button", { name: "Check now" }).waitFor();
   await page.getByLabel("New or changed settings").fill("PAYMENT_KEY='sk_test'\nMAIL_FROM=shop@example.org");
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("button", { name: "Apply the settings" }).waitFor();

@@ -8,6 +8,7 @@ import {
   type BackupAccess,
   type BackupTest,
 } from "#core/cluster/backup-access.ts";
+import { siteDatesKind } from "#core/cluster/site-dates.ts";
 import { Secret } from "#core/util/secret.ts";
 import type { BackupNotes } from "#features/backups/ops/facts/backup-notes.ts";
 import { aSite } from "#test/harness/fixtures/cluster.ts";
@@ -131,6 +132,25 @@ test("says up to when sites can be restored, and what is wrong once a pair falls
       /^the backup of the databases is late; the backup of the files is late; everything up to/,
     ),
   });
+});
+
+test("a site that was added after the last backup has none yet, on every screen", async () => {
+  const shop = await openShop();
+  const readListed = async () => (await shop.api.getOverview(carol)).sites.get("demo")?.[0]?.backedUpAt;
+  await shop.enable();
+  shop.store(10);
+  await shop.services.snapshots.keep("demo", siteDatesKind, { shop: { addedAt: shop.clock.now() } });
+  await shop.open();
+  expect(await readListed()).toBeNull();
+  expect((await shop.result("/site status demo"))?.data).toMatchObject({ sites: [{ recoveryPoint: null }] });
+  expect((await shop.result("/backup status demo"))?.data).toMatchObject({
+    recoveryPoint: expect.any(String),
+    sites: [{ recoveryPoint: null }],
+  });
+
+  shop.store(1);
+  await shop.open();
+  expect(await readListed()).toEqual(expect.any(Number));
 });
 
 test("names each gap to the second, and counts what is older than the kept days", async () => {

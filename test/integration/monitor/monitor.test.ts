@@ -26,7 +26,7 @@ onBothStores((store) => {
     const { notifier, api, engine } = watched;
     await watched.look(2);
     expect(watched.rounds.at(-1)).toMatchObject({ nodes: 9, silent: [], open: [] });
-    expect(await api.getLastStatus("demo", carol)).toMatchObject({ ok: true, verdict: "consistent", runId: null });
+    expect(await api.getLastStatus("demo", carol)).toMatchObject({ health: { level: "healthy" }, runId: null });
     expect(await api.getLastStatus("demo", { ...carol, id: "U9" })).toBeUndefined();
     failOver(watched);
     await watched.look(3);

@@ -24,7 +24,11 @@ onBothStores((store) => {
     const round = async () =>
       ({
         open: world.open,
-        snapshot: { at: clock.now(), ok: world.isHealthy, verdict: "db2 is gone" },
+        at: clock.now(),
+        snapshot: {
+          at: clock.now(),
+          problems: world.isHealthy ? [] : [{ level: "warning", text: "db2 is gone", nodes: [] }],
+        },
       }) as unknown as CheckRound;
     const open = async () => {
       const rules = { mayRequest: () => world.mayRequest };

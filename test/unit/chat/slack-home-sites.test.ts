@@ -13,7 +13,9 @@ const createSites = (count: number): ListedSite[] =>
     isHosted: true,
     hasRepository: true,
     state: at === count - 1 ? "failing" : "serving",
+    health: { level: at === count - 1 ? "critical" : "healthy", reasons: [], observedAt: 0, isStale: false },
     summary: null,
+    backedUpAt: null,
   }));
 
 function render(all: readonly ListedSite[], chosen: string | null = null) {

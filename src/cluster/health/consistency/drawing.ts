@@ -1,57 +1,32 @@
 import { pairRoles } from "#core/cluster/cluster.ts";
-import type { HealthState, RoleAssignment, TopologyDrawing, TopologyFlow, TopologyNode } from "#core/cards/drawing.ts";
-import { isFine, summarizeFindings, type Finding } from "#cluster/observation/finding.ts";
+import type { RoleAssignment, Topology, TopologyFlow } from "#core/cards/drawing.ts";
+import { findWorstLevel } from "#cluster/observation/finding.ts";
 import { flowMatrix, isUsed, portWords, type Flow } from "#cluster/firewall/desired/flows.ts";
 import {
   observationsOfRole,
-  providerMachine,
   addressHolders,
   writableDatabases,
   primaryDisks,
-  type NodeObservation,
   type ClusterObservation,
   type ConsistencyRow,
 } from "#cluster/observation/observation.ts";
 
-export function topologyDrawing(
+/** The nodes of a cluster and their duties. `drawHealth` makes a picture of it. */
+export function describeTopology(
   observation: ClusterObservation,
   rows: readonly ConsistencyRow[],
   at: number,
-): TopologyDrawing {
+): Topology {
   const { cluster, observations } = observation;
-  const findings = rows.flatMap((row) => row.findings);
   return {
     kind: "topology",
     cluster: cluster.blueprint.name,
     vlan: `${cluster.blueprint.network.vlan}.0/24`,
     at,
-    verdict: summarizeFindings(findings),
-    condition: toHealthState(findings),
-    nodes: observations.map((one) => toTopologyNode(one, observation, rows)),
+    nodes: observations.map(({ node: { name, role, region } }) => ({ name, role, place: region })),
     duties: listAssignments(observation, rows),
     flows: toTopologyFlows(flowMatrix.filter((flow) => isUsed(observation.cluster, flow))),
   };
-}
-
-function toHealthState(findings: readonly Finding[]): HealthState {
-  if (isFine(findings)) return "fine";
-  return (["split", "degraded"] as const).find((level) => findings.some((one) => one.level === level)) ?? "unknown";
-}
-
-/** A node with the worst health of all findings about it. */
-function toTopologyNode(
-  { node, failure }: NodeObservation,
-  observation: ClusterObservation,
-  rows: readonly ConsistencyRow[],
-): TopologyNode {
-  const { name, role, region } = node;
-  const ofNode = rows
-    .flatMap(({ findings }) => findings)
-    .filter(({ subject, nodes = [] }) => subject?.node === name || nodes.includes(name));
-  const problems = ofNode.filter(({ level }) => level !== "note").map(({ message }) => message);
-  const isOff = observation.provider.known && providerMachine(observation, node) !== "running";
-  const condition = failure === null ? toHealthState(ofNode) : isOff ? "down" : "unknown";
-  return { name, role, place: region, condition, says: [...new Set(problems)] };
 }
 
 /** Who has each floating address, the active database and the primary disk. */
@@ -76,7 +51,7 @@ function listAssignments(observation: ClusterObservation, rows: readonly Consist
 /** Health of a consistency row, and its worst finding. */
 function assignmentHealth(rows: readonly ConsistencyRow[], what: string): Pick<RoleAssignment, "condition" | "says"> {
   const findings = rows.find((row) => row.what === what)?.findings ?? [];
-  const condition = toHealthState(findings);
+  const condition = findWorstLevel(findings) ?? "fine";
   return { condition, says: findings.find(({ level }) => level === condition)?.message ?? "" };
 }
 

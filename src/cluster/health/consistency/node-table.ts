@@ -3,7 +3,14 @@ import type { Table } from "#core/cards/table.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";
 import { emptyCell, type NodeObservation } from "#cluster/observation/observation.ts";
 
-const marks: Readonly<Record<HealthState, string>> = { fine: "✓", unknown: "?", degraded: "!", split: "✗", down: "✗" };
+const marks: Readonly<Record<HealthState, string>> = {
+  fine: "✓",
+  unknown: "?",
+  degraded: "!",
+  critical: "✗",
+  split: "✗",
+  down: "✗",
+};
 
 /**
  * The cluster at a glance: a row for each pair, its active node beside its standby, and one for each other node. A pair without

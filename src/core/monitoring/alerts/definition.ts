@@ -149,8 +149,6 @@ export type AlertTrait =
   | "catchesUp"
   /** It is about the account or the bot, and so holds in any region. */
   | "independentOfRegion"
-  /** `/cluster status` measures it anew, and does not repeat the open alert. */
-  | "measuredByStatus"
   /** A run for one site can cause it for a while: an import makes the standby lag, and nodes differ until each has a release. */
   | "followsSiteRun"
   /** It appears after an update of Nonet, which wants other files and rules than the nodes have, until the next build. */

@@ -19,7 +19,7 @@ export const siteAlerts = {
     severity: "critical",
     headline: "{site} is down",
     allClear: "{site} answers again",
-    traits: ["milestone", "measuredByStatus"],
+    traits: ["milestone"],
   },
   "site overloaded": {
     key: "site {site} overloaded",
@@ -28,7 +28,7 @@ export const siteAlerts = {
     confirmations: 2,
     headline: "{site} is overloaded",
     allClear: "{site} keeps up again",
-    traits: ["measuredByStatus", "endedByScaling", "signOfOverload"],
+    traits: ["endedByScaling", "signOfOverload"],
   },
   "site errors": {
     key: "site {site} errors",

@@ -1,5 +1,6 @@
 import { lockDays, type BackupCare, type BackupSheet, type BackupTest } from "#core/cluster/backup-access.ts";
 import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
+import type { SiteDates } from "#core/cluster/site-dates.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { formatDateTime, formatDuration, joinWithAnd } from "#core/util/format.ts";
 import { dayMs, hourMs, minuteMs } from "#core/util/time-units.ts";
@@ -32,6 +33,7 @@ export interface BackupRecords {
   readonly gapsKnownUntil: number | null;
   /** See `BackupRestart`. */
   readonly restartedAt?: number | undefined;
+  readonly siteDates: SiteDates;
   /** Before these days only single restore points are kept, and the time between them is no gap. */
   readonly retentionDays: number;
 }

@@ -43,7 +43,7 @@ export const backupCheck = periodicCheck({
     const previous = last !== null && now - last.at < maxGapMs ? last.backups : null;
     const since = previous?.since ?? now;
     const notes = readings.map(({ node, observed: [observed] }) => ({ node, observed }));
-    const state = judgeBackups(cluster, notes, records.test, previous?.recoveryPoints, records.restartedAt);
+    const state = judgeBackups(cluster, notes, records, previous?.recoveryPoints);
     const result = checkBackups({ ...records, declined, cluster: blueprint.name, state, now, watchedMs: now - since });
 
     const { databases, files, proven } = state;

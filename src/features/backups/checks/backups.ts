@@ -4,6 +4,7 @@ import type { BackupTest } from "#core/cluster/backup-access.ts";
 import { BackupStretch } from "../stretches.ts";
 import type { Blueprint, Cluster, Node } from "#core/cluster/cluster.ts";
 import { valueIfKnown, type Observed } from "#core/cluster/fact.ts";
+import { ifSiteExisted, type SiteDates } from "#core/cluster/site-dates.ts";
 import { formatDateTime } from "#core/util/format.ts";
 import { singleSiteName } from "#core/cluster/site-certificates.ts";
 import type { BackupJob, BackupNotes } from "../ops/facts/backup-notes.ts";
@@ -45,6 +46,8 @@ export const BackupState = z.object({
   sites: z.array(
     z.object({
       name: z.string(),
+      /** The cluster's recovery point; `null` for a site that was added after it. */
+      recoveryPoint: Moment.default(null),
       /** Newest recovery point that a restore test has verified; `null` before the first. */
       proven: Moment,
       /** Reason why the last restore test failed. */
@@ -68,15 +71,19 @@ export const backedUpSites = ({ site, sites }: Pick<Blueprint, "site" | "sites">
  * Derives the state of a cluster's backups from the job status of both pairs and the last restore test. Only one node
  * of a pair runs a job at a time, so the newest status counts.
  * @param previous recovery points of the last check, because the node that knows them may not answer now
- * @param restartedAt when the backups began anew; nodes and tests still report recovery points of the former buckets
+ * @param records `restartedAt` is when the backups began anew; nodes and tests still report recovery points of the former buckets
  */
 export function judgeBackups(
   { blueprint }: Pick<Cluster, "blueprint">,
   notes: readonly NodeNotes[],
-  test: BackupTest | null,
+  records: {
+    readonly test: BackupTest | null;
+    readonly siteDates: SiteDates;
+    readonly restartedAt?: number | undefined;
+  },
   previous: RecoveryPoints | undefined,
-  restartedAt = 0,
 ): BackupState {
+  const { test, siteDates, restartedAt = 0 } = records;
   const isLeftBehind = (at: number | null) => at !== null && at < restartedAt;
   const inPresentBuckets = (job: JobState): JobState =>
     isLeftBehind(job.until) ? { ...job, until: null, since: null, stretches: [] } : job;
@@ -94,10 +101,16 @@ export function judgeBackups(
   const fileJob = judgeJob("files", storageNotes);
   const files = inPresentBuckets({ ...fileJob, until: findNewest([fileJob.until, previous?.files]) });
 
+  const recoveryPoint = findOldest([databases.until, files.until]);
   const sites = backedUpSites(blueprint).map((name) => {
     const tested = test?.sites.find((site) => site.name === name);
     const proven = toMs(tested?.proven ?? null);
-    return { name, proven: isLeftBehind(proven) ? null : proven, problem: tested?.problem ?? null };
+    return {
+      name,
+      recoveryPoint: ifSiteExisted(siteDates, name, recoveryPoint),
+      proven: isLeftBehind(proven) ? null : ifSiteExisted(siteDates, name, proven),
+      problem: tested?.problem ?? null,
+    };
   });
 
   return {
@@ -105,7 +118,7 @@ export function judgeBackups(
     databases,
     files,
     sites,
-    recoveryPoint: findOldest([databases.until, files.until]),
+    recoveryPoint,
     proven: findOldest(sites.map(({ proven }) => proven)),
   };
 }

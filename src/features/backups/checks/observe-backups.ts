@@ -11,6 +11,7 @@ import {
 } from "#core/cluster/backup-access.ts";
 import type { Blueprint, Cluster, Node } from "#core/cluster/cluster.ts";
 import { getConfirmationWord } from "#core/cluster/recovery-sheet.ts";
+import { loadSiteDates } from "#core/cluster/site-dates.ts";
 import type { Services } from "#core/run/services.ts";
 import { resolveBackupSettings } from "#core/settings/backups.ts";
 import { KnownGaps, knownGapsSnapshot } from "../stretches.ts";
@@ -40,12 +41,13 @@ export async function readBackupRecords(
     // A record in another version's format is ignored: it is rewritten within days.
     return schema.safeParse(stored.facts).data ?? null;
   };
-  const [care, test, sheet, knownGaps, restart] = await Promise.all([
+  const [care, test, sheet, knownGaps, restart, siteDates] = await Promise.all([
     read(backupCareSnapshot, BackupCare),
     read(backupTestSnapshot, BackupTest),
     read(backupSheetSnapshot, BackupSheet),
     read(knownGapsSnapshot, KnownGaps),
     read(backupRestartSnapshot, BackupRestart),
+    loadSiteDates({ snapshots }, cluster),
   ]);
 
   // An outdated sheet no longer opens the backups, so its confirmation does not count.
@@ -58,6 +60,7 @@ export async function readBackupRecords(
     gapsKnownUntil: knownGaps?.until ?? null,
     retentionDays,
     restartedAt: restart?.at,
+    siteDates,
   };
 }
 
@@ -83,7 +86,7 @@ export async function observeBackups(context: NodeContext, cluster: Cluster): Pr
   const notes = replies.map(({ node, observed: [observed] }) => ({ node, observed }));
 
   const now = services.clock.now();
-  const state = judgeBackups(cluster, notes, records.test, round?.backups?.recoveryPoints, records.restartedAt);
+  const state = judgeBackups(cluster, notes, records, round?.backups?.recoveryPoints);
   const declined = await readDeclined(services, name);
   return { ...records, declined, cluster: name, state, now, watchedMs: now - (round?.backups?.since ?? now) };
 }

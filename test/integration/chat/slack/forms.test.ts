@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { assessHealth, type Health } from "#core/monitoring/health.ts";
 import { homeView } from "#chat/slack/home-view.ts";
 import { actionModal, resultModal, commandModal, readFormValues } from "#chat/slack/modal-views.ts";
 import type { CardAction } from "#core/command/action.ts";
@@ -44,6 +45,17 @@ const emptyHome = {
   runs: [],
   locks: [],
 };
+
+const createStatus = (health: Partial<Health>) => ({
+  health: { level: "healthy", reasons: [], observedAt: 0, isStale: false, nodes: {}, ...health } as const,
+  drawing: null,
+  runId: null,
+  backups: null,
+});
+const failing = (text: string): Partial<Health> => ({
+  level: "critical",
+  reasons: [{ level: "critical", text, alertKey: null, since: null }],
+});
 
 it("asks for what a button needs", () => {
   const modal = actionModal(approve, "m1");
@@ -123,7 +135,7 @@ it("stays within Slack's limits with any content", () => {
     const lock = { cluster: title, actor: title, reason: title, since: "2026-01-01T00:00:00Z" };
     const many = Array.from({ length: 100 }, () => lock);
     const backups = { ...emptyBackups, ok: false, text: title };
-    const status = { at: 0, ok: false, verdict: title, drawing: null, runId: null, backups };
+    const status = { ...createStatus(failing(title)), backups };
     const clusters = many.map(({ cluster: name }) => ({ name, status }));
     const commands = clusters.map(({ name: cluster }) => ({
       label: title,
@@ -137,11 +149,10 @@ it("stays within Slack's limits with any content", () => {
 
 it("shows clusters with their state and buttons in the home tab, and locks", () => {
   const lock = { cluster: "prod", actor: "bob", reason: "<!channel> disk", since: "2026-01-01T10:00:00Z" };
-  const status = { at: 0, ok: false, verdict: "degraded: db2 is off", drawing: null, runId: null, backups: null };
   const clusters = [
-    { name: "demo", status: { ...status, ok: true, verdict: "consistent", backups: emptyBackups } },
-    { name: "prod", status },
-    { name: "new", status: undefined },
+    { name: "demo", status: { ...createStatus({}), backups: emptyBackups } },
+    { name: "prod", status: createStatus(failing("db2 is off")) },
+    { name: "new", status: createStatus(assessHealth({ round: undefined, now: 0 }).cluster) },
   ];
   const commands = [
     { label: "Check", line: "/cluster status demo", cluster: "demo" },
@@ -153,8 +164,8 @@ it("shows clusters with their state and buttons in the home tab, and locks", () 
   expect(textsIn(home.blocks)).toEqual([
     ...["Waiting for your approval", "Nothing is waiting for your approval.", "Clusters"],
     ...["✓ demo", " · healthy, checked at ", "00:00 UTC", "\n", "Backups: all is stored.", "Check"],
-    ...["✗ prod", " · degraded: db2 is off, checked at ", "00:00 UTC", "Check", "Fail over db"],
-    ...["· new", " · not checked yet"],
+    ...["✗ prod", " · critical: db2 is off, checked at ", "00:00 UTC", "Check", "Fail over db"],
+    ...["· new", " · unknown: not checked yet"],
     ...["Locks", "prod is locked by bob since ", "2026-01-01 10:00 UTC", ": <!channel> disk"],
     "Help",
     "Changes are planned and approved in a channel, where the team sees them.\n",

@@ -79,7 +79,16 @@ it("offers in the home tab only what the person may do", async () => {
 });
 
 it("moves the site that is chosen in the menu to the top of the home tab", async () => {
-  const listed = { cluster: "prod", isHosted: true, hasRepository: true, state: "serving", summary: null } as const;
+  const health = { level: "healthy", reasons: [], observedAt: 0, isStale: false } as const;
+  const listed = {
+    cluster: "prod",
+    isHosted: true,
+    hasRepository: true,
+    state: "serving",
+    health,
+    summary: null,
+    backedUpAt: null,
+  } as const;
   const sites = new Map([["prod", Array.from({ length: 500 }, (_, at) => ({ ...listed, site: `site${at}` }))]]);
   const { slack } = await openSlackForTest({
     wrapApi: (api) => ({

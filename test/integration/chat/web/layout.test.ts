@@ -35,7 +35,7 @@ test.skipIf(browserPath === undefined)(
 
     const status = page.getByRole("region", { name: "Status", exact: true });
     await page.goto(`${harness.url}/sites/demo/shop`);
-    expect(await status.getByRole("table").textContent()).toContain("requests");
+    await status.getByText("Last backup").waitFor();
     await page.getByLabel("New or changed settings").waitFor();
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(viewport.width);
     expect(browsing.complaints).toEqual([]);

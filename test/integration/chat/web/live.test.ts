@@ -205,7 +205,7 @@ it("returns the answer to a command", async () => {
   const outcome: ActionResult = await carol.submit("/cluster list");
   expect(outcome).toMatchObject({
     kind: "answer",
-    card: { title: "/cluster list", table: { columns: ["cluster", "nodes"] } },
+    card: { title: "/cluster list", table: { columns: ["cluster", "nodes", "health", "checked"] } },
   });
   expect(await carol.post("/api/submit", { text: "/nonsense" })).toMatchObject({
     status: 400,

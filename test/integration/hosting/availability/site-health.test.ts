@@ -53,7 +53,7 @@ test("a site whose pages hang is down for status, alerts and nights, although al
   });
   await look();
   expect(rounds.at(-1)).toMatchObject({
-    snapshot: { ok: false },
+    siteHealth: expect.arrayContaining([expect.objectContaining({ site: "shop", state: "down" })]),
     open: [{ key: "site shop down", severity: "critical", told: true }],
   });
   nodes.heal();

@@ -53,7 +53,10 @@ export function findRecordProblems(role: DataRole, observations: readonly SyncOb
   });
   if (error !== undefined) {
     return [
-      problem("sync record", { role }, `the ${role} pair cannot read its sync record on admin1`, { reason: error }),
+      problem("sync record", { role }, `the ${role} pair cannot read its sync record on admin1`, {
+        reason: error,
+        nodes: ["admin1"],
+      }),
     ];
   }
   const record = findCurrentRecord(observations.map(({ sync }) => sync));

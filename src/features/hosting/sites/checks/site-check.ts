@@ -37,11 +37,9 @@ import { findOwnDomain } from "#core/settings/main-domain.ts";
 const checkName = "sites";
 const trafficWindowMs = trafficMinutes * minuteMs;
 
-type SiteFigures = Omit<SiteSummary, "state" | "backedUpAt">;
-
 /** State that this check stores between rounds; nothing else writes it. */
 interface SitesCheckState {
-  readonly sites: readonly SiteFigures[];
+  readonly sites: readonly SiteSummary[];
   readonly load?: LoadState;
   readonly counters?: LoadCounters;
   readonly recent?: RecentUses;
@@ -90,7 +88,7 @@ export const createSitesCheck = (readBookedEnd: ReadBookedEnd) =>
 
       const traffic = mergeTrafficBySite(blueprint, read("traffic"));
       const [releases] = read("releases");
-      const sites = listServedSites(blueprint).map((site): SiteFigures => ({
+      const sites = listServedSites(blueprint).map((site): SiteSummary => ({
         name: site.name,
         ...summarizeTraffic(traffic?.get(site.key) ?? null),
         release: releases?.[site.key] ?? null,
@@ -230,22 +228,5 @@ export function findLoadSummary(states: CheckStates): LoadSummary | null {
   return { at, tightMinutes, needsServer, quietSince, saturated, ...(memoryMb && { memoryMb }) };
 }
 
-const summaryStates = {
-  up: "serving",
-  down: "failing",
-  overloaded: "failing",
-  errors: "failing",
-  paused: "paused",
-  closed: "paused",
-  empty: "idle",
-  unknown: "unknown",
-} as const;
-
-/** Sites of a cluster at the last check. The backups feature fills in `backedUpAt`. */
-export function findSiteSummaries(states: CheckStates, health: readonly SiteHealth[]): SiteSummary[] {
-  const sites = readStoredState(states)?.sites ?? [];
-  return sites.map((site) => {
-    const state = health.find((one) => one.site === site.name)?.state ?? "unknown";
-    return { ...site, state: state === "up" && site.requests === 0 ? "idle" : summaryStates[state], backedUpAt: null };
-  });
-}
+/** The figures of a cluster's sites at the last check. */
+export const findSiteSummaries = (states: CheckStates): readonly SiteSummary[] => readStoredState(states)?.sites ?? [];

@@ -1,14 +1,12 @@
 import { expect, it } from "vitest";
 import { notObserved } from "#core/cluster/fact.ts";
-import { topologyDrawing } from "#cluster/health/consistency/drawing.ts";
 import { nodeTable } from "#cluster/health/consistency/node-table.ts";
-import { clusterConsistency } from "#cluster/health/consistency/rows.ts";
+import { drawObservation as draw } from "#test/harness/chat/sample-pictures.ts";
 import type { NodeObservation, ClusterObservation } from "#cluster/observation/observation.ts";
 import { edit, off, seen, split, unreachable } from "#test/harness/fixtures/observations.ts";
 import type { HostState } from "#cluster/machine/ops/facts/host.ts";
 
 const healthy = seen(["healthy"]);
-const draw = (of: ClusterObservation) => topologyDrawing(of, clusterConsistency(of), 0);
 const conditions = (of: ClusterObservation) =>
   Object.fromEntries(draw(of).nodes.map(({ name, condition }) => [name, condition]));
 

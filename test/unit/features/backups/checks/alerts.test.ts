@@ -43,8 +43,8 @@ function watch(
     const observed = value === null ? notObserved("no connection") : { known: true as const, value };
     return { node: { name, role: name.startsWith("db") ? "db" : "nfs" }, observed };
   });
-  const records = { care, test: proven, sheet: { at: ago(day), by: "alice", word: "abcdef" }, ...more };
-  const state = judgeBackups(cluster, told, records.test, undefined, more.restartedAt);
+  const records = { care, siteDates: {}, test: proven, sheet: { at: ago(day), by: "alice", word: "abcdef" }, ...more };
+  const state = judgeBackups(cluster, told, records, undefined);
   return {
     cluster: "prod",
     state,
@@ -65,6 +65,13 @@ it("is quiet while one node of each pair does its work", () => {
     "everything up to 2026-12-22 11:52 UTC can be restored, verified by a test restore as of 2026-12-20 12:00 UTC",
   );
   expect(found(watch({ db1: null, nfs2: null }))).toEqual([]);
+});
+
+it("gives a site no backup and no restore test from before it was added, also under a name that was used before", () => {
+  const listSites = (addedAt: number) => watch({}, { siteDates: { blog: { addedAt } } }).state.sites;
+  const shop = { name: "shop", recoveryPoint: ago(8 * minute) * 1000, proven: ago(2 * day) * 1000 };
+  expect(listSites(now - 5000)).toMatchObject([shop, { name: "blog", recoveryPoint: null, proven: null }]);
+  expect(listSites(ago(hour) * 1000)).toMatchObject([shop, { recoveryPoint: shop.recoveryPoint, proven: null }]);
 });
 
 describe("a gap", () => {
