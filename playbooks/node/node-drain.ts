@@ -50,6 +50,7 @@ export const nodeDrain = playbook({
           ? "No outage expected. The other web servers take its visitors, so pages may be slow at a peak."
           : describeLeaveImpact(node, leave),
         peer && `If ${peer.name} fails meanwhile, ${node.name} does not take over.`,
+        peer && `The sites are then down until ${peer.name} is back, or until you rejoin ${node.name}.`,
       ),
       changes: [
         ...(peer === undefined ? [] : plannedRoleChange(cluster, node, leave)),

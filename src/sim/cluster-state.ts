@@ -84,9 +84,24 @@ export const isOnStorage = ({ role }: Node, { operation, key }: DesiredItem): bo
 export const readFromStorage = ({ states }: SimulatedCluster, node: Node, item: DesiredItem): object | undefined =>
   isOnStorage(node, item) ? states.get("web1")?.get(stateName(item.operation.name, item.key)) : undefined;
 
+/** The shared states of a node. Its peers can still change them, so such a change also reaches the node's own states. */
+class SharedStates extends Map<string, object> {
+  readonly #own: NodeState;
+
+  constructor(own: NodeState) {
+    super();
+    this.#own = own;
+    for (const [name, state] of own) if (isShared(name)) super.set(name, state);
+  }
+
+  override set(name: string, state: object): this {
+    if (isShared(name)) this.#own.set(name, state);
+    return super.set(name, state);
+  }
+}
+
 /** The states that remain when a node is off or was rebuilt. */
-export const stateKeptByPeers = (states: NodeState): NodeState =>
-  new Map([...states].filter(([name]) => isShared(name)));
+export const stateKeptByPeers = (states: NodeState): NodeState => new SharedStates(states);
 
 /**
  * The active node of a pair: the first, once Pacemaker is configured, until its resources are moved. The configuration is

@@ -8,6 +8,10 @@ import {
   type PairRole,
   type Role,
 } from "#core/cluster/cluster.ts";
+import type { DesiredItem } from "#core/cluster/operation.ts";
+import { isPairRole } from "#core/cluster/roles.ts";
+import { hasEnded } from "#core/cluster/temporary-rules.ts";
+import { drainBan } from "#cluster/pair/ops/drain.ts";
 import type { SqlError } from "#cluster/database/ops/facts/database.ts";
 import type { Placement } from "#cluster/pair/ops/placement.ts";
 import type { FencingEvent } from "#cluster/pair/ops/facts/pacemaker-status.ts";
@@ -25,11 +29,18 @@ import { transactionsOf, type Transactions } from "./transactions.ts";
 // What happens to simulated nodes without Nonet. Each changes only their state; checks find it as on real nodes.
 
 /**
- * A database whose replication has stopped would lose writes, so `db_writer` does not start there. Pacemaker bans lb2
- * from being active while there is no floating address.
+ * A database whose replication has stopped would lose writes, so `db_writer` does not start there. Pacemaker bans a
+ * drained node from being active, and lb2 while there is no floating address.
  */
 export const refusesTakeover = (simulated: SimulatedCluster, { name }: Node): boolean =>
-  replicationStopOf(simulated, name) !== undefined || (name === "lb2" && lacksFloatingAddress(simulated.cluster));
+  replicationStopOf(simulated, name) !== undefined ||
+  isBannedByDrain(simulated, name) ||
+  (name === "lb2" && lacksFloatingAddress(simulated.cluster));
+
+const isBannedByDrain = (simulated: SimulatedCluster, node: string): boolean =>
+  statesOf(simulated, node, drainBan.name)
+    .map((state) => drainBan.state.parse(state))
+    .some((ban) => ban.node === node && !hasEnded(ban, Date.now()));
 
 /** Makes the other node of a pair active, as Pacemaker does when the active one is lost. If it refuses, the role waits for that one. */
 export function takeOver(simulated: SimulatedCluster, role: PairRole): void {
@@ -49,17 +60,31 @@ export function takeOverFrom(simulated: SimulatedCluster, node: string): void {
   if (role !== undefined) takeOver(simulated, role);
 }
 
-/** Moves each role from a node that cannot have it to a peer that can, as Pacemaker does. */
-export function placeRoles(simulated: SimulatedCluster, isOn: (node: Node) => boolean): void {
+/** Moves a role from a node that cannot have it to a peer that can, as Pacemaker does. */
+function placeRole(simulated: SimulatedCluster, role: PairRole, isOn: (node: Node) => boolean): void {
   const canBeActive = (node: Node) =>
     isOn(node) &&
     isRunning(simulated, node.name, "pacemaker") &&
     !statesOf(simulated, node.name, "standby").some(({ standby }) => standby === true) &&
-    !statesOf(simulated, node.name, "drain ban").some((ban) => ban["node"] === node.name);
-  for (const role of pairRoles) {
-    const able = nodesWith(simulated.cluster, role).filter(canBeActive);
-    if (able.length === 1 && able[0]?.name !== activeNodeOf(simulated, role)) takeOver(simulated, role);
-  }
+    !isBannedByDrain(simulated, node.name);
+  const able = nodesWith(simulated.cluster, role).filter(canBeActive);
+  if (able.length === 1 && able[0]?.name !== activeNodeOf(simulated, role)) takeOver(simulated, role);
+}
+
+/** Lets Pacemaker react in all pairs. */
+export function placeRoles(simulated: SimulatedCluster, isOn: (node: Node) => boolean): void {
+  for (const role of pairRoles) placeRole(simulated, role, isOn);
+}
+
+/**
+ * Gives both nodes of a pair a change of a drain, which was made through one of them, as Pacemaker does with its
+ * configuration. A node whose ban has ended then takes over if the active node is lost.
+ */
+export function shareDrain(simulated: SimulatedCluster, { role }: Node, { operation, key, want }: DesiredItem): void {
+  if (!isPairRole(role)) return;
+  for (const { name } of nodesWith(simulated.cluster, role)) setState(simulated, name, operation.name, key, want);
+  // Pacemaker does not run on a node that is off.
+  if (operation.name === drainBan.name) placeRole(simulated, role, () => true);
 }
 
 /** Fences a node: its peer takes over and remembers the event. The node is back at once. */

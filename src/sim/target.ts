@@ -6,12 +6,15 @@ import type { FencingToken, Target } from "#core/cluster/target.ts";
 import { newMachineAnswers, simulatedAnswers } from "./answers.ts";
 import { grownStorage, isOnStorage, readFromStorage, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
 import { applyDifference, readState } from "./changes.ts";
-import { fenceNode } from "./faults.ts";
+import { fenceNode, shareDrain } from "./faults.ts";
+import { drainBan, drainMaintenance } from "#cluster/pair/ops/drain.ts";
 import { fencedPeer } from "#cluster/pair/ops/fenced-peer.ts";
 import { docsPath } from "#core/command/command-line.ts";
 
 /** Duration of a simulated round trip in milliseconds: slow enough to follow the checklist. */
 const defaultRoundTripMs = 20;
+
+const drainOperations = new Set([drainBan.name, drainMaintenance.name]);
 
 /** The last changes of each simulated node, by their fences. */
 const lastChanges = new WeakMap<NodeState, Map<string, { readonly fencingToken: FencingToken; readonly at: number }>>();
@@ -75,6 +78,8 @@ export function simulatedTarget(
       await trip(signal);
       claim(given);
       for (const difference of differences) applyDifference(states, difference);
+      for (const { item } of differences)
+        if (drainOperations.has(item.operation.name)) shareDrain(await getCluster(), node, item);
       const fencing = differences.find(({ item }) => item.operation.name === fencedPeer.name);
       if (fencing !== undefined) fenceNode(await getCluster(), fencing.item.key, node.name);
     },

@@ -18,6 +18,7 @@ import { joinPair, waitForPairService } from "../pair/wait-for-pair.ts";
 import { waitForNode } from "../machines/wait-for-ssh.ts";
 import { waitUntilTrue } from "../wait-until-true.ts";
 import { waitForFencing } from "../pair/wait-for-fencing.ts";
+import { waitForTakeover } from "../pair/wait-for-takeover.ts";
 import { admitNode } from "./admit-node.ts";
 import { backInService, listPlannedAs } from "./service-state.ts";
 import { withStepSuffix } from "../steps-of-node.ts";
@@ -50,6 +51,13 @@ export async function returnToService(
     const next = [{ ...findWayOut("unused", cluster.blueprint.name, node.name), isOptional: true }];
     return { ok: true, verdict: `${node.name} runs, and stays drained.`, next };
   }
+  const peer = peerOf(cluster, node);
+  const forPeer = peer === undefined ? null : await findSilentPeer(run, cluster, node, peer);
+  if (peer !== undefined && forPeer !== null) {
+    const alone = await returnWithoutPeer(run, cluster, node, peer, endsDrain && repair === undefined);
+    // After a takeover, nobody has to confirm the peer's death.
+    return { ...alone, next: alone.ok ? forPeer.slice(0, 1) : forPeer };
+  }
   const { ok, said, next, ...followUp } = await rejoin(run, cluster, node, repair);
   const again = findWayOut(repair === undefined ? "unused" : "unequal", cluster.blueprint.name, node.name);
   if (!ok) return { ...followUp, ok, verdict: endSentence(said), next: next ?? [{ ...again, label: "Retry" }] };
@@ -81,18 +89,29 @@ export async function bootNode(run: Run, cluster: Cluster, node: Node): Promise<
   await waitForNode(run, cluster, node);
 }
 
+/** A pair cannot become complete while a node does not answer. But the end of a drain lets the other node take over. */
+async function returnWithoutPeer(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  peer: Node,
+  endsDrain: boolean,
+): Promise<Pick<HelpfulResult, "ok" | "verdict">> {
+  const { role } = node;
+  // A node without data has nothing to compare with its peer, and may be the only one that can serve.
+  if (roleSteps[role].data === undefined) await removeObstacles(run, cluster, node, peer);
+  const incomplete = `${node.name} runs, but ${peer.name} does not answer.`;
+  if (!endsDrain || !isPairRole(role)) return { ok: false, verdict: incomplete };
+  const { ok, sentence } = await waitForTakeover(run, cluster, role, node);
+  return { ok, verdict: ok ? `${sentence} ${peer.name} still does not answer.` : `${incomplete} ${sentence}` };
+}
+
 async function rejoin(run: Run, cluster: Cluster, node: Node, repair: ReturnOptions["repair"]): Promise<RejoinOutcome> {
   const { role } = node;
   const peer = peerOf(cluster, node);
   if (role === "web") return { ok: true, said: "it serves the page" };
   if (peer === undefined || !isPairRole(role)) return { ok: true, said: "it is online" };
   const { data } = roleSteps[role];
-  const silent = await findSilentPeer(run, cluster, node, peer);
-  if (silent !== null) {
-    // A node without data has nothing to compare with its peer, and may be the only one that can serve.
-    if (data === undefined) await removeObstacles(run, cluster, node, peer);
-    return { ok: false, said: `${node.name} runs, but ${peer.name} does not answer`, next: silent };
-  }
   await joinPair(run, cluster, role, node);
   const repeated = await removeObstacles(run, cluster, node, peer);
   if (repeated !== null && repair === undefined) return { ok: false, ...repeated };

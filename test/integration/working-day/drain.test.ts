@@ -51,6 +51,29 @@ test.each(["lb", "db", "nfs"])(
   },
 );
 
+test.each([
+  ["lb", "load balancer"],
+  ["db", "database"],
+  ["nfs", "storage node"],
+])("a drained %s node takes over from its dead peer only when it is rejoined", async (role, label) => {
+  const [active, standby] = [`${role}2`, `${role}1`];
+  const { asked } = await stage.type(`/node drain demo ${standby} new disk`);
+  expect(asked[0]?.question?.text).toContain(`down until ${active} is back, or until you rejoin ${standby}.`);
+
+  await stage.powerOff(active);
+  const down = await status();
+  expect(down.brief?.verdict).toMatch(/is down/);
+  expect(down.next?.[0]?.command).toBe(`/node rejoin demo ${standby}`);
+
+  expect((await stage.type(`/node rejoin demo ${standby}`)).result).toMatchObject({
+    ok: true,
+    verdict: `${standby} is the active ${label}. ${active} still does not answer.`,
+    next: [{ command: `/node rejoin demo ${active}` }],
+  });
+  expect((await stage.type(`/node rejoin demo ${active}`)).result.ok).toBe(true);
+  expect((await status()).brief?.verdict).toBe("demo is healthy: all 9 nodes are up.");
+});
+
 test("a node that misses an edit of nonet.yaml no longer returns by itself, and gets it when it is rejoined", async () => {
   await stage.type("/node drain demo web2 2h new disk");
   await stage.close();

@@ -13,6 +13,7 @@ import {
   restartServices,
 } from "./steps/working-day.ts";
 import type { Section } from "../scenario.ts";
+import { cutHostBesideDrained, cutPowerBesideDrained } from "./steps/drained-standby.ts";
 import { requireOk } from "./steps/outcome.ts";
 
 export const maintenance: Section = {
@@ -33,11 +34,17 @@ export const maintenance: Section = {
       name: "drain-db",
       groups: ["working-day"],
       happens: "the active database is drained",
-      holds: "its peer serves; no alert",
-      minutes: 1.5,
+      holds: "its peer serves; no alert; a drained standby does not take over, and no write is lost",
+      minutes: 6,
       needs: "cluster",
       run: "release",
-      play: requireOk(drainPair("db")),
+      async play(lab) {
+        return {
+          ...(await requireOk(drainPair("db"))(lab)),
+          powerCut: await requireOk(cutPowerBesideDrained)(lab),
+          hostDown: await requireOk(cutHostBesideDrained)(lab),
+        };
+      },
     },
     {
       name: "drain-lb",

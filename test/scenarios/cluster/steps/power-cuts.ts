@@ -10,7 +10,7 @@ import { underWriters, waitForTwoCopies } from "./under-writers.ts";
 import { databaseClient } from "#test/harness/lab/cluster.ts";
 
 /** Takes a node's host down. Returns what boots it, because Linode's watchdog does so only five times in a quarter of an hour. */
-async function cutHost({ harness }: LabInUse, { name, linodeId }: Node): Promise<() => Promise<void>> {
+export async function cutHost({ harness }: LabInUse, { name, linodeId }: Node): Promise<() => Promise<void>> {
   const heal = await harness.inject(`${name}:host-down`);
   const headers = { authorization: `Bearer ${await readFile(paths.token(harness.stateDir), "utf8")}` };
   return async () => {
