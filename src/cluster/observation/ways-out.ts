@@ -48,6 +48,9 @@ export function troubleOf(machine: string): Trouble {
   return ["running", "unknown"].includes(machine) ? "silent" : "off";
 }
 
+export const describeHostOutage = ({ name }: Pick<Node, "name">): string =>
+  `Linode is repairing the host of ${name}, and nothing can boot it until that is done; status.linode.com and your tickets say when.`;
+
 /** What can be done about a node while Linode repairs its host, as sentences. */
 export function describeHostRepair(cluster: string, { name, role }: Pick<Node, "name" | "role">): string {
   const meanwhile = {
@@ -55,7 +58,7 @@ export function describeHostRepair(cluster: string, { name, role }: Pick<Node, "
     web: `If the others cannot carry the load, add one: /cluster scale ${cluster} web.`,
     pair: `If its peer has not taken over, ${findWayOut("lost", cluster, name).command} lets it.`,
   }[role === "admin" || role === "web" ? role : "pair"];
-  return `Linode is repairing the host of ${name}, and nothing can boot it until that is done; status.linode.com and your tickets say when. ${meanwhile}`;
+  return `${describeHostOutage({ name })} ${meanwhile}`;
 }
 
 /** The command alone, for hints. */

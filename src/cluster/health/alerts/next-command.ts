@@ -1,5 +1,6 @@
 import type { SuggestedCommand } from "#core/command/action.ts";
-import { findBacklog, findDrainedStandIn } from "./waits.ts";
+import { findDrainedStandIn } from "../takeover/takeover.ts";
+import { findBacklog } from "./waits.ts";
 import { fillPlaceholders, findDefinition, hasTrait, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { type Role } from "#core/cluster/cluster.ts";
 import { valueIfKnown } from "#core/cluster/fact.ts";

@@ -1,5 +1,7 @@
-import { isInService, type Node } from "#core/cluster/cluster.ts";
-import { findDrainedStandIn } from "./waits.ts";
+import type { SuggestedCommand } from "#core/command/action.ts";
+import { isInService, peerOf, type Node } from "#core/cluster/cluster.ts";
+import { adviseOnObstacle, describeObstacle } from "../takeover/advice.ts";
+import { findDrainedStandIn, findTakeover } from "../takeover/takeover.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
 import { describeDrain } from "../drained-nodes.ts";
 import { endSentence } from "#core/util/format.ts";
@@ -10,8 +12,7 @@ import {
   observationsOfRole,
   providerMachine,
 } from "#cluster/observation/observation.ts";
-import { findLastRecord, isAhead } from "#cluster/pair/checks/sync/record.ts";
-import { describeHostRepair, findWayOut, troubleOf } from "#cluster/observation/ways-out.ts";
+import { describeHostOutage, describeHostRepair, findWayOut, troubleOf } from "#cluster/observation/ways-out.ts";
 import { createAlert, type Alert, type CheckResult } from "#cluster/observation/alert.ts";
 import { docsPath } from "#core/command/command-line.ts";
 
@@ -66,12 +67,38 @@ function describeStandIn(observation: ClusterObservation, node: Node): string {
   if (node.role === "web") return `The load balancers leave ${node.name} out.`;
   const isServed = isRoleServed(observation, node.role);
   if (isServed === undefined) return `It is unknown whether ${able.name} is active.`;
-  const record = findLastRecord(others.map(({ sync }) => sync));
-  if (!isServed && isAhead(record, node.name))
-    return `${able.name} will not take over, because it may lack writes. Bring ${node.name} back.`;
   return isServed
     ? `${able.name} runs the pair alone. Another failure would cause an outage.`
     : `${able.name} has not taken over yet.`;
+}
+
+/** Says what the loss of a node means, and what helps. @param machine its status at Linode */
+function explainLoss(
+  observation: ClusterObservation,
+  node: Node,
+  machine: string,
+  isInPair: boolean,
+): { readonly text: string; readonly next: SuggestedCommand } {
+  const { cluster } = observation;
+  const { name } = cluster.blueprint;
+  const trouble = troubleOf(machine);
+  const takeover = findTakeover(observation, node.role);
+  if (takeover?.obstacle !== undefined) {
+    const { help, next } = adviseOnObstacle(observation, takeover, takeover.obstacle);
+    const host = trouble === "host" ? describeHostOutage(node) : "";
+    return {
+      text: [describeObstacle(takeover.standby, takeover.obstacle), host, help].filter(Boolean).join(" "),
+      next,
+    };
+  }
+  const text = isInPair
+    ? `${peerOf(cluster, node)?.name} still sees its peer, so the pair works, but Nonet cannot check or change that node.`
+    : describeStandIn(observation, node);
+  const standIn = findDrainedStandIn(observation, node.role);
+  return {
+    text: trouble === "host" ? `${text} ${describeHostRepair(name, node)}` : text,
+    next: standIn ? findWayOut("unused", name, standIn.name) : findWayOut(trouble, name, node.name),
+  };
 }
 
 function unreachableAlert(observation: ClusterObservation, unreachable: NodeObservation): Alert {
@@ -83,11 +110,7 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
       ? `${node.name} is isolated: neither Nonet nor ${peer?.name} can reach it`
       : `${node.name} is unreachable`;
   const isInPair = isSeen === true && !isOff;
-  const text = isInPair
-    ? `${peer?.name} still sees its peer, so the pair works, but Nonet cannot check or change that node.`
-    : describeStandIn(observation, node);
-  const { name } = observation.cluster.blueprint;
-  const standIn = isInPair ? undefined : findDrainedStandIn(observation, node.role);
+  const { text, next } = explainLoss(observation, node, machine, isInPair);
   return createAlert(
     "node gone",
     { node: node.name },
@@ -95,7 +118,7 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
       severity: peer !== undefined && isSeen !== true ? "critical" : "warning",
       title,
       ...(isOff && { headline: title }),
-      text: troubleOf(machine) === "host" ? `${text} ${describeHostRepair(name, node)}` : text,
+      text,
       facts: [
         ["error", failure ?? ""],
         ["Linode", machine],
@@ -103,7 +126,7 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
           ? []
           : [[peer.name, isSeen === undefined ? "unknown" : isSeen ? "sees it" : "does not see it"] as const]),
       ],
-      next: standIn ? findWayOut("unused", name, standIn.name) : findWayOut(troubleOf(machine), name, node.name),
+      next,
       // When the peer still sees the node, it is probably only slow.
       confirmations: isOff || isIsolated ? 1 : isSeen === true ? 4 : 2,
     },

@@ -17,17 +17,17 @@ export interface TakeoverAdvice {
 }
 
 const missingWrites: Readonly<Record<MissingWrites, string>> = {
-  "replication stopped": "its replication has stopped, so it may lack writes",
+  "replication stopped": "its replication has stopped and it may lack writes",
   filtered: "a replication filter or an unfinished repair has skipped rows",
-  "disks apart": "its disk was disconnected, so it may lack writes",
-  "MariaDB stopped": "MariaDB does not run there, so it may lack writes",
-  "DRBD stopped": "DRBD does not run there, so it may lack writes",
+  "disks apart": "its disk was disconnected and it may lack writes",
+  "MariaDB stopped": "MariaDB does not run there and it may lack writes",
+  "DRBD stopped": "DRBD does not run there and it may lack writes",
   behind: "it may lack writes",
 };
 
 const refusals: Readonly<Record<PacemakerRefusal, string>> = {
   standby: "it is in Pacemaker's standby or maintenance mode",
-  "maintenance mode": "the pair is in maintenance mode, so Pacemaker takes no action",
+  "maintenance mode": "the pair is in maintenance mode",
   constraints: "a constraint in Pacemaker bans it",
   failures: "a resource has failed there too often",
   "no promotion score": "it has no promotion score in Pacemaker",

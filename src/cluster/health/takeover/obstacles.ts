@@ -83,8 +83,11 @@ function mayLackWrites(standby: NodeObservation, peer: NodeObservation): boolean
   // A peer that answers can still send what the standby lacks.
   if (isAhead(record, standby.node.name) || peer.failure === null) return false;
   if (needsPeer(standby.sync, standby.node.name, peer.node.name)) return true;
-  // The guard's report is some seconds old. DRBD also drops its connection when it shuts a dead peer out.
-  return standby.node.role === "db" && findBrokenReplication(standby) !== undefined;
+  // The guard's report is some seconds old, so the state of the data counts as well.
+  const [database, disk] = [valueIfKnown(standby.database), valueIfKnown(standby.drbd)];
+  if (database === null || disk === null) return true;
+  if (disk !== undefined) return disk.disk === "Inconsistent" || disk.disk === "Outdated";
+  return findBrokenReplication(standby) !== undefined;
 }
 
 function explainMissingWrites(standby: NodeObservation): MissingWrites {
@@ -108,7 +111,7 @@ function findLackOfAdmin(
 
 const isStopped = (state: string | undefined): boolean => state === "inactive" || state === "failed";
 
-/** MariaDB is left out: Pacemaker starts it, and the sync guard says whether it then has all writes. */
+/** MariaDB is left out, because Pacemaker starts it. */
 function findStoppedUnit({ units, sync }: NodeObservation): string | undefined {
   if (valueIfKnown(sync) === "stopped") return syncGuardUnit;
   return Object.entries(valueIfKnown(units) ?? {}).find(([unit, state]) => unit !== "mariadb" && isStopped(state))?.[0];
