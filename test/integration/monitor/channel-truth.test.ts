@@ -179,7 +179,7 @@ test("a standby that does not replicate cannot take over, so the loss of the act
   const { nodes, look, read } = await openChannel();
   nodes.tell<DatabaseState>("db2", "database state", (state) => ({
     ...state,
-    source: { ...state.source, applies: "No" },
+    source: { ...state.source, applies: "No", applyError: { code: 1205, text: "Lock wait timeout exceeded" } },
   }));
   await look(3);
   expect((await read())[0]?.card?.verdict).toMatch(/^db2 cannot take over\./);

@@ -35,7 +35,7 @@ export const maintenance: Section = {
       groups: ["working-day"],
       happens: "the active database is drained",
       holds: "its peer serves; no alert; a drained standby does not take over, and no write is lost",
-      minutes: 6,
+      minutes: 8,
       needs: "cluster",
       run: "release",
       async play(lab) {

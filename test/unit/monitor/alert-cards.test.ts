@@ -131,9 +131,9 @@ test("missing backups get no tick, and offer their remedy", async () => {
 
 test("a card that has called people does not say that they will be called", async () => {
   const { notice } = await showAlert(faults["sync waits"]);
-  expect(notice).toMatchObject({
+  expect(toPlain(notice)).toMatchObject({
     severity: "critical",
-    text: "db2 will not take over, because it may lack writes. Bring db1 back.",
+    text: "db2 cannot take over, because it may lack writes. Bring db1 back. If it is dead, /node confirm-dead prod db1 lets db2 take over and accepts the loss.",
   });
 });
 

@@ -6,6 +6,7 @@ import { combine, cutPower, putAhead, roleFaults, setUnit } from "#test/harness/
 import { createAlertStage, start, type Fault } from "#test/harness/alerts/stage.ts";
 import { createReport } from "#test/harness/fixtures/sync-state.ts";
 import type { PairStatus } from "#cluster/pair/ops/facts/pacemaker-status.ts";
+import { toPlain } from "#core/util/text.ts";
 import { openSqlite } from "#store/sql/sqlite.ts";
 
 const folder = mkdtempDisposableSync(join(tmpdir(), "nonet-"));
@@ -44,7 +45,7 @@ const toFencing = (status: string, at: string) => ({ target: "db1", action: "reb
 async function loseActive(role: string, fault: Fault) {
   const stage = await createAlertStage(store);
   combine(cutPower(`${role}1`), fault)(stage);
-  const notices = await stage.look(2);
+  const notices = toPlain(await stage.look(2));
   const { severity, text, facts, next } =
     notices.find(({ title }) => title.includes(`${role}1 is `)) ?? expect.unreachable();
   return { severity, text, awaited: new Map(facts).get("waiting for"), button: next[0]?.label };
@@ -55,7 +56,8 @@ test("when replication has stopped and the active database is lost, the card say
   stopReplication(stage);
   await stage.look(2);
   cutPower("db1")(stage);
-  const card = (await stage.look(1)).find(({ title }) => title.includes("db1 is offline")) ?? expect.unreachable();
+  const card =
+    toPlain(await stage.look(1)).find(({ title }) => title.includes("db1 is offline")) ?? expect.unreachable();
   expect(card).toMatchObject({
     severity: "critical",
     text:
@@ -102,6 +104,13 @@ test.for<[role: string, reason: string, button: string, fault: Fault]>([
   expect(card.awaited).not.toMatch(/take over|takeover/);
 });
 
+test("the loss of writes is not suggested while their machine runs", async () => {
+  expect(await loseActive("db", combine(putAhead("db1"), setMachine("db1", "running")))).toMatchObject({
+    text: "db2 cannot take over, because it may lack writes. Bring db1 back.",
+    button: "Restart db1",
+  });
+});
+
 test("a failed fencing is named, and the card waits for the next attempt", async () => {
   expect(
     await loseActive("db", reportPair("db", { fenced: [toFencing("failed", "2027-01-04 03:00:10Z")] })),
@@ -143,6 +152,6 @@ test.for<[string, Fault]>([
 ])("while db1 serves, a card waits for %s", async ([awaited, fault]) => {
   const stage = await createAlertStage(store);
   fault(stage);
-  const notices = await stage.look(6);
+  const notices = toPlain(await stage.look(6));
   expect(notices.map(({ facts }) => new Map(facts).get("waiting for"))).toEqual([awaited]);
 });

@@ -2,9 +2,11 @@ import { formatDuration } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
 import { compose } from "#core/util/text.ts";
 import { causeOfLoss, isAboutPages, isConsequence } from "./consequences.ts";
-import { hasTrait, type AlertSubject } from "#core/monitoring/alert-kinds.ts";
+import type { AlertSubject } from "#core/monitoring/alert-kinds.ts";
 import { createAlert, type Alert } from "#cluster/observation/alert.ts";
 import { isConfirmedDown, queryWitnesses } from "./witnesses.ts";
+import { mayPass } from "../takeover/obstacles.ts";
+import { findTakeover } from "../takeover/takeover.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
 import { type ClusterObservation, observationsOfRole } from "#cluster/observation/observation.ts";
 import { type Node, isDrained, peerOf } from "#core/cluster/cluster.ts";
@@ -28,8 +30,8 @@ interface Circumstances {
   readonly now: number;
   /** Whether Nonet is currently allowed to recover the cluster unattended. */
   readonly isNight: boolean;
-  /** The alerts that were open before, and since when. */
-  readonly open: readonly (AlertSubject & { readonly since?: number })[];
+  /** The alerts that were open before. */
+  readonly open: readonly AlertSubject[];
 }
 
 /** Records which nodes have gone down or come back, and forgets those that have been healthy for `settlingMs`. */
@@ -69,21 +71,15 @@ function canWait(
   observation: ClusterObservation,
   node: Node,
   { since, offSince, backAt, unservedSince }: NodeLoss,
-  { now, isNight, open }: Circumstances,
+  { now, isNight }: Circumstances,
 ): boolean {
   const isInTime = isNight || now < Math.max(since + healingMs, (backAt ?? 0) + settlingMs);
   if (unservedSince == null) return isInTime;
   const all = observationsOfRole(observation, node.role);
   if (all.every((one) => isDrained(one.node) || (one.failure !== null && isConfirmedDown(observation, one))))
     return false;
-  const wasPeerUnready = open.some(
-    (alert) =>
-      hasTrait(alert, "preventsTakeover") &&
-      alert.role === node.role &&
-      alert.node !== node.name &&
-      (alert.since ?? now) < offSince,
-  );
-  if (wasPeerUnready) return false;
+  const obstacle = findTakeover(observation, node.role)?.obstacle;
+  if (obstacle !== undefined && !mayPass(obstacle)) return false;
   // Web servers have no takeover to wait for.
   return isInTime && now < Math.max(unservedSince + doubtMs, node.role === "web" ? 0 : offSince + takeoverMs);
 }

@@ -5,6 +5,7 @@ import { findDrainedStandIn, findTakeover } from "../takeover/takeover.ts";
 import { isRoleServed } from "#cluster/observation/serving.ts";
 import { describeDrain } from "../drained-nodes.ts";
 import { endSentence } from "#core/util/format.ts";
+import { joinText, type Text } from "#core/util/text.ts";
 import { queryWitnesses } from "./witnesses.ts";
 import {
   type NodeObservation,
@@ -78,7 +79,7 @@ function explainLoss(
   node: Node,
   machine: string,
   isInPair: boolean,
-): { readonly text: string; readonly next: SuggestedCommand } {
+): { readonly text: Text; readonly next: SuggestedCommand } {
   const { cluster } = observation;
   const { name } = cluster.blueprint;
   const trouble = troubleOf(machine);
@@ -87,7 +88,7 @@ function explainLoss(
     const { help, next } = adviseOnObstacle(observation, takeover, takeover.obstacle);
     const host = trouble === "host" ? describeHostOutage(node) : "";
     return {
-      text: [describeObstacle(takeover.standby, takeover.obstacle), host, help].filter(Boolean).join(" "),
+      text: joinText([describeObstacle(takeover.standby, takeover.obstacle), host, help]),
       next,
     };
   }

@@ -1,6 +1,8 @@
 import type { SuggestedCommand } from "#core/command/action.ts";
 import type { Node } from "#core/cluster/cluster.ts";
 import { endSentence } from "#core/util/format.ts";
+import { asCommand } from "#core/util/spans.ts";
+import { compose, type Text } from "#core/util/text.ts";
 import { providerMachine, type ClusterObservation } from "#cluster/observation/observation.ts";
 import { findWayOut, troubleOf, wayOutCommand } from "#cluster/observation/ways-out.ts";
 import { describeDrain } from "../drained-nodes.ts";
@@ -10,7 +12,7 @@ import type { Takeover } from "./takeover.ts";
 /** What ends the outage of a pair whose standby cannot take over. */
 export interface TakeoverAdvice {
   /** What to do, in whole sentences. */
-  readonly help: string;
+  readonly help: Text;
   /** Follows “waiting for”. */
   readonly awaited: string;
   readonly next: SuggestedCommand;
@@ -91,11 +93,13 @@ export function adviseOnObstacle(
     case "missing writes":
     case "fencing failed": {
       const isLoss = obstacle.code === "missing writes";
-      const effect = `${wayOutCommand(cluster, "lost", lost.name)} lets ${standby.name} take over${isLoss ? " and accepts the loss" : ""}.`;
+      const effect = compose`${asCommand(wayOutCommand(cluster, "lost", lost.name))} lets ${standby.name} take over${isLoss ? " and accepts the loss" : ""}.`;
       const awaited = isLoss
         ? `${lost.name} to become active, because only it is sure to have all writes`
         : `${lost.name} to be fenced`;
-      if (canReturn) return { ...bringBack, help: `${bringBack.help} If it is dead, ${effect}`, awaited };
+      // Nobody should give up the writes of a machine that may still run.
+      if (isLoss && trouble === "silent") return { ...bringBack, awaited };
+      if (canReturn) return { ...bringBack, help: compose`${bringBack.help} If it is dead, ${effect}`, awaited };
       const decision = `somebody to confirm that ${lost.name} is dead`;
       return {
         help: effect,

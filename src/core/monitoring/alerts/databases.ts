@@ -69,7 +69,7 @@ export const databaseAlerts = {
     evidence: allSources,
     repair: { trouble: "unequal" },
     precedence: 13,
-    traits: ["preventsTakeover", "nodeFault", "signOfFullDisk"],
+    traits: ["nodeFault", "signOfFullDisk"],
   },
   "database replication": {
     key: "database replication {node}",
@@ -81,7 +81,6 @@ export const databaseAlerts = {
     allClear: "{node} replicates again",
     evidence: allSources,
     repair: { trouble: "unequal", of: "standby" },
-    traits: ["preventsTakeover"],
   },
   "database filtered": {
     key: "database filtered {node}",
@@ -94,7 +93,6 @@ export const databaseAlerts = {
     allClear: "{node} has all rows again",
     evidence: allSources,
     repair: { trouble: "unequal", of: "standby" },
-    traits: ["preventsTakeover"],
   },
   "database filter": {
     key: "database filter {node}",

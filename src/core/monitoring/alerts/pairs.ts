@@ -25,7 +25,7 @@ export const pairAlerts = {
     advice: "The node is not online in its pair and cannot take over.",
     allClear: "{node} is back in its pair",
     repair: { trouble: "different" },
-    traits: ["preventsTakeover", "nodeFault"],
+    traits: ["nodeFault"],
   },
   "pair votes": {
     key: "pair {role} votes {node}",

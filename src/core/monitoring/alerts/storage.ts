@@ -76,7 +76,6 @@ export const storageAlerts = {
     allClear: "the storage is mirrored again",
     evidence: allSources,
     repair: { trouble: "unused", of: "standby" },
-    traits: ["preventsTakeover"],
   },
   "storage differs": {
     key: "storage differs {node}",

@@ -25,7 +25,7 @@ export const syncAlerts = {
     allClear: "there are two good copies again",
     repair: { trouble: "unused" },
     waitsFor: { code: "catch-up", text: "{node} to catch up" },
-    traits: ["preventsTakeover", "needsBothNodes"],
+    traits: ["needsBothNodes"],
   },
   "sync record": {
     key: "sync {role} record",
