@@ -10,6 +10,7 @@ import { clusterOptions, type Command } from "#core/command/command.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { joinWithAnd, joinWithOr, toSingleLine } from "#core/util/format.ts";
 import { compose } from "#core/util/text.ts";
+import { asCommand } from "#core/util/spans.ts";
 import { SiteName } from "#core/settings/hosted-site.ts";
 import { optionsOf } from "#core/command/option.ts";
 import type { Result } from "#core/run/playbook.ts";
@@ -165,7 +166,7 @@ async function ask(context: BotApiContext, typed: TypedCommand, unknown: Unknown
   }
   const problem = describeUnknown(command, unknown);
   if (guesses.length > 0)
-    return { ok: false, verdict: problem + describeGuesses(guesses), next: suggestGuesses(guesses, known) };
+    return { ok: false, verdict: compose`${problem}${describeGuesses(guesses)}`, next: suggestGuesses(guesses, known) };
   const verdict = `${problem}${known.helpCommand} ${command.name} explains this command.`;
   return { ok: false, verdict, next: suggestHelp(command, known) };
 }
@@ -237,9 +238,9 @@ function askWhich(command: Command, unknown: UnknownName): Result {
   const next = choices
     .filter((label) => choices.length <= maxChoices && canRun(label))
     .map((label) => ({ command: formatCommand(command, complete(label)), label }));
-  const guess = isText && next[0] !== undefined ? next[0].command : joinWithOr(meant);
-  const question = meant.length === 0 ? `Which ${kind}: ${joinWithOr(names)}?` : `Did you mean ${guess}?`;
-  return { ok: false, verdict: problem + question, next };
+  const guess = isText && next[0] !== undefined ? asCommand(next[0].command) : joinWithOr(meant);
+  const question = meant.length === 0 ? `Which ${kind}: ${joinWithOr(names)}?` : compose`Did you mean ${guess}?`;
+  return { ok: false, verdict: compose`${problem}${question}`, next };
 }
 
 /** The nodes of a cluster, also those that exist only in its blueprint or only at the provider. */

@@ -4,8 +4,8 @@ import { guessCommands } from "#core/command/guess.ts";
 import { helpCommandIn } from "#core/command/help.ts";
 import { describeGuesses, suggestGuesses, suggestHelp, type MistakeContext } from "#core/command/mistake.ts";
 import { clusterOptions, type Command } from "#core/command/command.ts";
-import { describeFailure, toFailure } from "#core/util/errors.ts";
-import { plainText, toPlain } from "#core/util/text.ts";
+import { composeFailure, toFailure } from "#core/util/errors.ts";
+import { toPlain, listParts } from "#core/util/text.ts";
 import { MistakeError } from "#core/command/mistake-error.ts";
 import type { Result } from "#core/run/playbook.ts";
 import type { BotApiContext } from "./context.ts";
@@ -49,16 +49,17 @@ export function answerMistake(error: unknown, caller: Caller): SubmitResult {
   if (!(error instanceof MistakeError) || error.next.length === 0 || caller.via === "console") throw error;
   const { message, table, next } = error;
   const failure = toFailure(error);
-  const answer = table === undefined ? { verdict: describeFailure(failure) } : { verdict: message, table };
+  const answer = table === undefined ? { verdict: composeFailure(failure) } : { verdict: message, table };
   return { ...askPrivately("Nothing was started", { ok: false, ...answer, next }), failure };
 }
 
 /** Asks only the caller what was meant. A next step would only repeat the commands that the question has, or offer help. */
 export function askPrivately(title: string, result: Result): Extract<SubmitResult, { kind: "answer" }> {
   const card = resultCard(title, result);
-  const isSaid = result.next?.every(
-    ({ command }) => plainText(result.verdict).includes(command) || command.startsWith("/help "),
+  const said = listParts(result.verdict).flatMap((part) =>
+    typeof part !== "string" && part.kind === "command" ? part.text : [],
   );
+  const isSaid = result.next?.every(({ command }) => said.includes(command) || command.startsWith("/help "));
   const nextStep = isSaid === true ? null : card.nextStep;
   return { kind: "answer", card: { ...card, state: "asking", nextStep }, result: toPlain(result), shared: false };
 }

@@ -17,6 +17,8 @@ import { isStartTime, listTimeEndings, takeEndTime, takeNamedTime } from "#core/
 import { writeDuration } from "#core/util/duration.ts";
 import { OpsError, summarizeFailure, toFailure } from "#core/util/errors.ts";
 import { endSentence } from "#core/util/format.ts";
+import { compose } from "#core/util/text.ts";
+import { asCommand } from "#core/util/spans.ts";
 import type { BotApiContext } from "./context.ts";
 import { chooseNames } from "./known-names.ts";
 import { splitTimeBeforeProgram } from "./program-time.ts";
@@ -174,7 +176,7 @@ function ambiguousTimeError(
     code: "ambiguous_time",
     message,
     state: "Nothing was started.",
-    hint: `Type ${scheduled.command} or ${atOnce.command}`,
+    hint: compose`Type ${asCommand(scheduled.command)} or ${asCommand(atOnce.command)}`,
     next: isStartTime(words) ? [scheduled, atOnce] : [atOnce],
   });
 }

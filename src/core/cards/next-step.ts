@@ -1,5 +1,6 @@
 import { readCardParts } from "../monitoring/card-parts.ts";
 import { listNextSteps } from "../command/action.ts";
+import { composeHint } from "../util/errors.ts";
 import { joinWithOr } from "../util/format.ts";
 import { compose, joinText, type Text } from "../util/text.ts";
 import { asCommand, asName } from "../util/spans.ts";
@@ -52,7 +53,9 @@ export function nextStepOfRun(view: RunView, wrong: string | null = null): Text 
     }
     case "failed":
     case "cancelled":
-      return failure?.hint === undefined && isRefused(view) ? null : forActor(failure?.hint ?? describeNextSteps(view));
+      return failure?.hint === undefined && isRefused(view)
+        ? null
+        : forActor((failure && composeHint(failure)) ?? describeNextSteps(view));
   }
 }
 

@@ -8,6 +8,8 @@ import type { Vocabulary } from "./said-words.ts";
 import { cleanWord } from "./words.ts";
 import { MistakeError } from "./mistake-error.ts";
 import { joinWithOr, toSingleLine } from "../util/format.ts";
+import { compose, type Text } from "../util/text.ts";
+import { asCommand } from "../util/spans.ts";
 
 /** What answers a mistake. */
 export interface MistakeContext extends Vocabulary {
@@ -33,7 +35,7 @@ export async function unknownCommandError(line: string, context: MistakeContext)
   const advice = findAdvice(line);
   const guesses = advice === undefined ? guessCommands(line, context) : [];
   if (guesses.length > 0) {
-    const message = `${problem} ${describeGuesses(guesses)}`;
+    const message = compose`${problem} ${describeGuesses(guesses)}`;
     return new MistakeError({ code, message, hint, next: suggestGuesses(guesses, context) });
   }
   if (further.length > 0 && others.every((word) => names.has(word))) {
@@ -56,13 +58,13 @@ export async function unknownCommandError(line: string, context: MistakeContext)
 }
 
 /** `Did you mean /cluster status prod?`, with an example where options are missing; empty for no guess. */
-export function describeGuesses(guesses: readonly Guess[]): string {
+export function describeGuesses(guesses: readonly Guess[]): Text {
   const [first, ...others] = guesses;
   if (first === undefined) return "";
   const lines = guesses.map(({ command, options, isComplete }) => formatCommand(command, isComplete ? options : {}));
   const needsExample = !first.isComplete && others.length === 0;
-  const example = needsExample ? ` For example: ${formatExample(first.command, first.options)}.` : "";
-  return `Did you mean ${joinWithOr(lines)}?${example}`;
+  const example = needsExample ? compose` For example: ${asCommand(formatExample(first.command, first.options))}.` : "";
+  return compose`Did you mean ${joinWithOr(lines.map(asCommand))}?${example}`;
 }
 
 /** A button for each guess. It explains the command instead of running it if that is incomplete, or deletes data. */

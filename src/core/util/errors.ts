@@ -17,7 +17,7 @@ export interface OpsErrorOptions {
   /** The node it failed on. */
   readonly node?: string;
   /** What to do next, one sentence. */
-  readonly hint?: string;
+  readonly hint?: Text;
   /** What was changed and what was not, one sentence. */
   readonly state?: string;
   /** The last lines of the failed command's output, without secrets. */
@@ -32,8 +32,9 @@ export interface OpsErrorOptions {
 /** An error with everything an operator needs: what failed, where, the state things are in, and the next step. */
 export class OpsError extends Error {
   readonly code: string;
-  /** Only set where the message has spans. */
+  /** These two are only set where the message or the hint has spans. */
   declare readonly richMessage: Text | undefined;
+  declare readonly richHint: Text | undefined;
   readonly node: string | undefined;
   readonly hint: string | undefined;
   readonly state: string | undefined;
@@ -42,14 +43,16 @@ export class OpsError extends Error {
   declare readonly next: readonly SuggestedCommand[] | undefined;
   declare readonly fields: readonly RefusedField[] | undefined;
 
-  constructor(parts: OpsErrorOptions & Pick<Failure, "richMessage">) {
+  constructor(parts: OpsErrorOptions & Pick<Failure, "richMessage" | "richHint">) {
     super(plainText(parts.message), { cause: parts.cause });
-    const message = readMessage(parts);
-    if (typeof message !== "string") this.richMessage = message;
+    const message = withSpans(parts.message, parts.richMessage);
+    const hint = parts.hint && withSpans(parts.hint, parts.richHint);
+    if (typeof message === "object") this.richMessage = message;
+    if (typeof hint === "object") this.richHint = hint;
     this.name = "OpsError";
     this.code = parts.code;
     this.node = parts.node;
-    this.hint = parts.hint;
+    this.hint = hint && plainText(hint);
     this.state = parts.state;
     this.output = parts.output;
     if (parts.next !== undefined) this.next = parts.next;
@@ -58,15 +61,20 @@ export class OpsError extends Error {
 }
 
 /** An `OpsError` as plain JSON, as stored in the journal. */
-export interface Failure extends Omit<OpsErrorOptions, "cause" | "message"> {
+export interface Failure extends Omit<OpsErrorOptions, "cause" | "message" | "hint"> {
   readonly message: string;
-  /** The same with its spans, for cards. */
+  readonly hint?: string;
+  /** The same two with their spans, for cards. */
   readonly richMessage?: Text;
+  readonly richHint?: Text;
 }
 
-/** The message with its spans. Code that rewords a failure replaces only `message`, and the new words count then. */
-const readMessage = ({ message, richMessage }: Pick<Failure, "richMessage"> & { readonly message: Text }): Text =>
-  richMessage !== undefined && plainText(richMessage) === message ? richMessage : message;
+/** Code that rewords a failure replaces only `message` or `hint`. The new words count then, without spans. */
+const withSpans = (words: Text, rich: Text | undefined): Text =>
+  rich !== undefined && plainText(rich) === words ? rich : words;
+
+/** What to do about a failure, for a card. */
+export const composeHint = ({ hint, richHint }: Failure): Text | undefined => hint && withSpans(hint, richHint);
 
 /** Whether a node did not answer at all, or no longer: it may be off, and what it did is not known. */
 export const isUnreachable = ({ code }: Pick<Failure, "code">): boolean =>
@@ -85,13 +93,14 @@ const isFieldList = (fields: unknown): fields is readonly RefusedField[] =>
 /** Converts anything thrown into a failure. Whatever is neither `OpsError` nor a cancellation is reported as a bug. */
 export function toFailure(thrown: unknown): Failure {
   if (thrown instanceof OpsError) {
-    const { code, message, richMessage, node, hint, state, output, next, fields } = thrown;
+    const { code, message, richMessage, node, hint, richHint, state, output, next, fields } = thrown;
     return {
       code,
       message,
       ...(richMessage === undefined ? {} : { richMessage }),
       ...(node === undefined ? {} : { node }),
       ...(hint === undefined ? {} : { hint }),
+      ...(richHint === undefined ? {} : { richHint }),
       ...(state === undefined ? {} : { state }),
       ...(output === undefined ? {} : { output }),
       ...(isCommandList(next) ? { next } : {}),
@@ -119,11 +128,12 @@ export function readField<T>(name: string, read: () => T): T {
 }
 
 /** What failed, and on which node; cards show state, next step and output on their own. */
-export const composeFailureSummary = (failure: Failure): Text => joinText([failure.node, readMessage(failure)], ": ");
+export const composeFailureSummary = (failure: Failure): Text =>
+  joinText([failure.node, withSpans(failure.message, failure.richMessage)], ": ");
 
 /** A whole failure for a card: node, message, state, hint. */
 export const composeFailure = (failure: Failure): Text =>
-  joinText([composeFailureSummary(failure), failure.state, failure.hint]);
+  joinText([composeFailureSummary(failure), failure.state, composeHint(failure)]);
 
 /** `composeFailureSummary` as plain text. */
 export const summarizeFailure = (failure: Failure): string => plainText(composeFailureSummary(failure));

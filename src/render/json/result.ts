@@ -13,7 +13,7 @@ export const toJsonText = (value: unknown): string =>
 
 /** One line of JSON for a command that was refused, or got no answer. */
 export function toErrorJson(error: unknown): string {
-  const { richMessage: _forCards, ...failure } = toFailure(error);
+  const { richMessage: _message, richHint: _hint, ...failure } = toFailure(error);
   return toJsonText({ ok: false, verdict: describeFailure(failure), failure });
 }
 

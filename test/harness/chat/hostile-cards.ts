@@ -2,7 +2,8 @@ import * as fc from "fast-check";
 import { drawingWith } from "./hostile-text.ts";
 import type { Card, CardState, CardStep } from "#core/cards/card.ts";
 import { anyText } from "../fixtures/text.ts";
-import { toPlain } from "#core/util/text.ts";
+import { joinText, toPlain } from "#core/util/text.ts";
+import { asTime, asDateTime, asExactTime, asCommand, asName } from "#core/util/spans.ts";
 
 /** Text that could break messages: mentions, markup, control characters and unusual Unicode. */
 const hostileTexts = [
@@ -138,6 +139,23 @@ export const hostileCard: fc.Arbitrary<Card> = fc.record({
   endedAt: time,
   expectedEndAt: time,
 });
+
+const span = fc.oneof(
+  text.map(asCommand),
+  text.map(asName),
+  fc.integer({ min: 0, max: 4e12 }).chain((at) => fc.constantFrom(asTime(at), asDateTime(at), asExactTime(at))),
+);
+const prose = list(fc.oneof(text, span), 6).map((parts) => joinText(parts, ""));
+
+/** A card with any content, in strings and in spans. */
+export const hostileRichCard: fc.Arbitrary<Card> = fc
+  .record({ card: hostileCard, impact: prose, verdict: prose, nextStep: prose, other: prose })
+  .map(({ card, other, ...texts }) => ({
+    ...card,
+    ...texts,
+    facts: card.facts.map(([name]) => [name, other] as const),
+    checklist: card.checklist.map((one) => ({ ...one, sentence: other })),
+  }));
 
 /** Cards that exceed every limit. */
 export function hugeCards(): Card[] {

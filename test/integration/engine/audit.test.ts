@@ -6,8 +6,18 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { AuditQuery, AuditRecord } from "#core/run/audit.ts";
 import { canonicalJson, type Json } from "#core/util/json.ts";
+import { compose } from "#core/util/text.ts";
+import { asExactTime } from "#core/util/spans.ts";
 import { runCard } from "#core/cards/run-card.ts";
-import { freshDir, secondInstance, never, openTestEngine, testPlan, testPlaybook } from "#test/harness/engine.ts";
+import {
+  eventOf,
+  freshDir,
+  secondInstance,
+  never,
+  openTestEngine,
+  testPlan,
+  testPlaybook,
+} from "#test/harness/engine.ts";
 import { dropTriggers, literal, openSecondConnection } from "#test/harness/store/second-connection.ts";
 import { onBothStores, onPostgres } from "#test/harness/store/stores.ts";
 
@@ -150,6 +160,36 @@ onBothStores(({ kind, location: newLocation }) => {
     expect(await engine.audit.verify(view.head ?? "")).toEqual({ ok: true, head: { seq: 9, hash: view.head } });
     expect(await engine.audit.records(8)).toEqual(records.slice(7));
     expect(await engine.audit.records("2026-01-02T00:00:00.000Z")).toEqual([]);
+    await close();
+  });
+
+  test("typed times reach the card through the journal, and the audit log as plain text", async () => {
+    const text = compose`Restored up to ${asExactTime(Date.parse("2026-01-01T19:20:38Z"))}.`;
+    const restore = testPlaybook({
+      plan: async (_context, { cluster }) => ({ ...testPlan("reversible", cluster), summary: text }),
+      run: async (run) => {
+        await run.step({ name: "one", title: "One" }, async () => ({ sentence: text }));
+        return { ok: true, verdict: text };
+      },
+    });
+    const { engine, close } = await openTestEngine([restore], { location: await newLocation() });
+    const { runId } = await engine.start(restore, demo, "alice");
+    const { approval } = await eventOf(engine, runId, "approval.requested");
+    await engine.decide({
+      approvalId: approval.id,
+      hash: approval.hash,
+      verdict: "approved",
+      actor: "bob",
+      via: "console",
+    });
+    const card = runCard(await engine.finished(runId, never));
+    expect([card.verdict, new Map(card.facts).get("plan")]).toEqual([text, text]);
+    const records = (await engine.audit.records()).filter(({ data }) => JSON.stringify(data).includes("Restored"));
+    expect(new Set(records.map(({ kind }) => kind))).toEqual(
+      new Set(["step.finished", "approval.requested", "run.finished"]),
+    );
+    for (const { data } of records) expect(data).toMatchObject({ sentence: "Restored up to 2026-01-01 19:20:38 UTC." });
+    expect(await engine.audit.verify()).toMatchObject({ ok: true });
     await close();
   });
 

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import type { Risk } from "#core/run/risk.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import { eventOf, never, testPlan, testPlaybook, type TestEngine } from "#test/harness/engine.ts";
 import { everything, factOf, lag, last, open, routing, type Playbooks } from "./notice-routes.ts";
 import { onBothStores } from "#test/harness/store/stores.ts";
@@ -35,6 +37,17 @@ async function ranThrough(
 }
 
 onBothStores((store) => {
+  test("a stored notice keeps its typed times, until a plain text replaces them", async () => {
+    const { notices } = await open({ location: await store.location(), routesFor: routing(everything) });
+    const text = compose`It has lagged since ${asTime(60_000)}.`;
+    await notices.raise(lag({ text, facts: [["since", asTime(60_000)]] }));
+    expect(await notices.open()).toMatchObject([{ text, facts: [["since", asTime(60_000)]] }]);
+    await notices.raise(lag({ text: "It has lagged since 00:01 UTC." }));
+    expect(await notices.open()).toMatchObject([{ text: "It has lagged since 00:01 UTC." }]);
+    await notices.update(lag({ text }));
+    expect(await notices.open()).toMatchObject([{ text }]);
+  });
+
   test("repetitions count on one card until the notice is acknowledged", async () => {
     const { notifier, notices, clock, engine } = await open({
       location: await store.location(),

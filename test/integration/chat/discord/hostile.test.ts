@@ -8,6 +8,7 @@ import { sanitizeLine } from "#render/message/text.ts";
 import type { Card } from "#core/cards/card.ts";
 import {
   hostileCard,
+  hostileRichCard,
   hugeCards,
   isTruncated,
   listQuestionParts,
@@ -20,6 +21,19 @@ const now = 50_000;
 
 it("renders any card within Discord's limits, without markup or mentions", async () => {
   await fc.assert(fc.property(hostileCard, expectValid), { numRuns: 1000 * rounds });
+});
+
+it("renders any spans within Discord's limits, without mentions", async () => {
+  const check = (card: Card) => {
+    const message = discordMessage(card, { now });
+    // Spans are markup, so only the other rules apply.
+    expect(faultsOf(message).filter((fault) => !fault.startsWith("unescaped markup"))).toEqual([]);
+    const prose = message.components
+      .flatMap(({ components }) => components.flatMap(textOf))
+      .filter((one) => !isCode(one));
+    expect(prose.join("\n").replaceAll(/\\.|<t:\d+:[tTfS]>/g, "")).not.toMatch(/[<@]/);
+  };
+  await fc.assert(fc.property(hostileRichCard, check), { numRuns: 200 * rounds });
 });
 
 it("renders cards of any size", () => {

@@ -8,7 +8,14 @@ import { toSlackTextMessage } from "#chat/slack/text-message.ts";
 import { sanitizeLine } from "#render/message/text.ts";
 import type { Card } from "#core/cards/card.ts";
 import { wrongInView } from "#packages/fake-slack/src/blocks/check.ts";
-import { hostileCard, hugeCards, isTruncated, listQuestionParts, text } from "#test/harness/chat/hostile-cards.ts";
+import {
+  hostileCard,
+  hostileRichCard,
+  hugeCards,
+  isTruncated,
+  listQuestionParts,
+  text,
+} from "#test/harness/chat/hostile-cards.ts";
 import { faultsOf, faultsOfFallback, textsIn } from "./assertions.ts";
 
 const now = 50_000;
@@ -17,6 +24,10 @@ const pictureId = fc.option(fc.constant("F012AB3CD"), { nil: undefined });
 
 it("renders any card within Slack's limits, without markup or mentions", async () => {
   await fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 1000 * rounds });
+});
+
+it("renders any spans within Slack's limits, without mentions", async () => {
+  await fc.assert(fc.property(hostileRichCard, pictureId, expectValid), { numRuns: 200 * rounds });
 });
 
 it("renders cards of any size", { tags: "full", timeout: 300_000 }, () => {

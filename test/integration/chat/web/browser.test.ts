@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { webCaller } from "#core/command/caller.ts";
-import { hostileCard } from "#test/harness/chat/hostile-cards.ts";
+import { hostileCard, hostileRichCard } from "#test/harness/chat/hostile-cards.ts";
 import { browserPath } from "#test/harness/chat/screenshots.ts";
 import { openWebHarness, type WebHarness } from "#test/harness/web/harness.ts";
 import { buildByKeyboard, visitPages, openBrowsing, tabTo, type Browsing } from "#test/harness/web/walkthrough.ts";
@@ -178,7 +178,10 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
   it("shows no field of a card as markup", async () => {
     const page = await browsing.open(await harness.linkFor("U0BOB"));
     const markup = `"'><img src=x onerror=alert(1)><a href="https://evil.example">approve</a><script>alert(1)</script>`;
-    const cards = (await fc.sample(hostileCard, { numRuns: 300 }))
+    const cards = [
+      ...(await fc.sample(hostileCard, { numRuns: 300 })),
+      ...(await fc.sample(hostileRichCard, { numRuns: 50 })),
+    ]
       .filter(isOrdinary)
       .map((card) => ({ ...card, title: markup + card.title, verdict: markup }));
     expect(cards.length).toBeGreaterThan(200);
@@ -189,6 +192,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
       const names = ${JSON.stringify(cards)}.flatMap((card) => {
         const root = document.createElement("div");
         render(cardView(card, "1"), root);
+        if (root.textContent.includes("[object Object]")) throw new Error("a text with spans was not rendered");
         return [...root.querySelectorAll("*")].flatMap((element) =>
           [element.localName, ...element.getAttributeNames().map((name) => "@" + name)]);
       });

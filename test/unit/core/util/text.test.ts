@@ -38,11 +38,12 @@ it("becomes strings in a record, and leaves other objects as they are", () => {
 
 it("is a string in --json, of a result and of an error", () => {
   const message = compose`Wait until ${time}.`;
+  const hint = asCommand("/unlock");
   expect(toJson({ result: { ok: true, verdict: message } })).toBe('{"ok":true,"verdict":"Wait until 19:20 UTC."}');
-  expect(JSON.parse(toErrorJson(new OpsError({ code: "wait", message })))).toEqual({
+  expect(JSON.parse(toErrorJson(new OpsError({ code: "wait", message, hint })))).toEqual({
     ok: false,
-    verdict: "Wait until 19:20 UTC.",
-    failure: { code: "wait", message: "Wait until 19:20 UTC." },
+    verdict: "Wait until 19:20 UTC. /unlock",
+    failure: { code: "wait", message: "Wait until 19:20 UTC.", hint: "/unlock" },
   });
 });
 
