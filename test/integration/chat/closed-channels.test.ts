@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { ids } from "#packages/fake-discord/src/sample.ts";
 import type { FakeMessage } from "#packages/fake-slack/src/workspace.ts";
 import { openOnCall, type OnCallTeam } from "#test/harness/two-chats/on-call.ts";
+import { textsIn } from "./slack/assertions.ts";
 
 const onCall = { channel: "ops", on: ["watch"], mention: ["alice"] };
 const channels = [
@@ -12,7 +13,13 @@ const channels = [
 
 /** The newest message with this text in a channel of Slack. */
 const inSlack = ({ slack }: OnCallTeam, channel: string, text: string): FakeMessage | undefined =>
-  slack.messages(channel).findLast((message) => JSON.stringify([message.text, message.blocks]).includes(text));
+  slack
+    .messages(channel)
+    .findLast((message) =>
+      [message.text, textsIn(message.blocks).join(""), JSON.stringify(message.blocks)].some((one) =>
+        one.includes(text),
+      ),
+    );
 const inDiscord = ({ discord }: OnCallTeam, channel: string, text: string) =>
   discord.messages(channel).findLast((message) => message.text.replaceAll(/\\|\*\*/g, "").includes(text));
 

@@ -7,6 +7,7 @@ import { checkConsistency } from "#cluster/health/alerts/consistency.ts";
 import { watchedNodes, type WatchedNodes } from "#test/harness/bot/monitored-nodes.ts";
 
 import { cluster, faults, homes, now, seenAt } from "./evaluate.ts";
+import { toPlain } from "#core/util/text.ts";
 
 describe("after a failover that nobody planned", () => {
   const at = Date.parse("2026-11-25T03:01:00Z");
@@ -35,7 +36,7 @@ describe("after a failover that nobody planned", () => {
         next: { command: "/node rejoin demo db1", label: "Rejoin db1" },
       },
     ]);
-    expect(Object.fromEntries(result.alerts[0]?.facts ?? [])).toMatchObject({
+    expect(Object.fromEntries(toPlain(result.alerts[0]?.facts ?? []))).toMatchObject({
       now: "db2, since 03:01 UTC",
       interruption: "at most 41 s",
       fencing: "db1 was switched off by db2, 2026-11-25 03:00:50Z",
