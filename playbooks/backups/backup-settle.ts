@@ -1,5 +1,6 @@
 import { settledBackupsSnapshot } from "#features/backups/cleaning-record.ts";
 import { sha256 } from "#core/util/hash.ts";
+import { toPlain } from "#core/util/text.ts";
 import { playbook, type PlanContext } from "#core/run/playbook.ts";
 import { findBuiltCluster } from "#core/run/built-cluster.ts";
 import { describeNewGaps } from "#features/backups/checks/alerts.ts";
@@ -13,7 +14,7 @@ async function readAlarms(context: PlanContext, cluster: string) {
   const care = await readBackupCare(context.services, cluster);
   const built = await findBuiltCluster(context.services, cluster);
   const backups = built ? await observeBackups(context, built) : null;
-  const gaps = backups === null ? [] : describeNewGaps(backups);
+  const gaps = backups === null ? [] : toPlain(describeNewGaps(backups));
   const deletions = care?.deletions ?? [];
   const damage = care?.damage ?? [];
   return { at: care?.at ?? 0, alarms: [...deletions, ...damage, ...gaps] };

@@ -7,6 +7,7 @@ import type { Cluster } from "#core/cluster/cluster.ts";
 import { formatAgo, formatDateTime, formatSize } from "#core/util/format.ts";
 import type { Json } from "#core/util/json.ts";
 import { dayMs } from "#core/util/time-units.ts";
+import { compose, plainText, Text } from "#core/util/text.ts";
 import { singleSiteName } from "#core/cluster/site-certificates.ts";
 import { playbook } from "#core/run/playbook.ts";
 import {
@@ -32,7 +33,7 @@ import { warnIf } from "#core/cards/result-state.ts";
 const Report = z.object({
   ok: z.boolean(),
   isOff: z.boolean().exactOptional(),
-  verdict: z.string(),
+  verdict: Text,
   table: Table.exactOptional(),
   text: z.string(),
   next: z.array(SuggestedCommand).readonly(),
@@ -99,10 +100,10 @@ function reportBackups(backups: WatchedBackups, access: BackupAccess): Report {
   const result = checkBackups(backups);
   const { ok, text } = summarizeCheck(result, backups.state);
   // The recovery sheet always has its own line among the details.
-  const alerts = result.alerts.filter(({ key }) => key !== "backup sheet").map((alert) => alert.text);
+  const alerts = result.alerts.filter(({ key }) => key !== "backup sheet").map((alert) => plainText(alert.text));
   return {
     ok,
-    verdict: `Backups of ${backups.cluster}: ${text}.`,
+    verdict: compose`Backups of ${backups.cluster}: ${text}.`,
     table: { columns: ["site", "saved", "tried"], rows: listRows(backups) },
     states: backups.state.sites.map(nameTestState),
     text: [...alerts, ...describeDetails(backups, access)].join("\n"),

@@ -1,6 +1,7 @@
 import { countSiteStates, maxListedSites } from "#core/cards/site-list.ts";
 import { findWayOut } from "#cluster/observation/ways-out.ts";
 import { joinWithAnd } from "#core/util/format.ts";
+import { plainText } from "#core/util/text.ts";
 import type { ConsistencyRow } from "#cluster/observation/observation.ts";
 import { isFine, remainingFindings, summarizeFindings } from "#cluster/observation/finding.ts";
 import type { Table } from "#core/cards/table.ts";
@@ -117,7 +118,7 @@ function describeWell(name: string, { drawing, drained, health, alerts: [worst, 
 /** The cause comes first, and its consequences below. */
 function describeProblems({ rows, verdict, incident, region, alerts, next = [] }: ClusterStatus) {
   const problems = rows.flatMap(({ findings }) => findings).filter(({ level }) => level !== "note");
-  const lines = incident !== undefined && region.length === 0 && problems.length > 1 ? [verdict] : [];
+  const lines = incident !== undefined && region.length === 0 && problems.length > 1 ? [plainText(verdict)] : [];
   return { verdict: incident ?? verdict, lines: [...lines, ...describeAlerts(alerts)], next };
 }
 

@@ -1,5 +1,6 @@
 import type { Cloud, CloudContext, CloudToken } from "#core/cluster/cloud.ts";
 import { describeFailure, toFailure } from "#core/util/errors.ts";
+import { plainText } from "#core/util/text.ts";
 import type { FencingAccess } from "#core/cluster/secrets.ts";
 import { checkApiTokens, findApiTokens } from "#cluster/health/alerts/api-tokens.ts";
 import { dayOf } from "#cluster/health/alerts/certificates.ts";
@@ -16,7 +17,7 @@ export async function describeTokenEnds(
     const { alerts } = checkApiTokens("NAME", { known: true, value: tokens }, now);
     return [
       `· token expiry: LINODE_TOKEN ${describeEnd(tokens.bot)}${fencing === null ? "" : `, LINODE_FENCE_TOKEN ${describeEnd(tokens.fencing)}`}`,
-      ...alerts.map(({ title, text }) => `! ${title}. ${text}`),
+      ...alerts.map(({ title, text }) => `! ${title}. ${plainText(text)}`),
     ];
   } catch (error) {
     return [`· token expiry: unknown. ${describeFailure(toFailure(error))}`];

@@ -26,8 +26,9 @@ import {
 } from "#core/monitoring/health.ts";
 import type { ActiveAlert, CheckRound } from "#core/monitoring/monitoring.ts";
 import type { Observation } from "#core/monitoring/observation.ts";
-import { formatDuration, formatUtcTime } from "#core/util/format.ts";
-import { toPlain } from "#core/util/text.ts";
+import { formatDuration } from "#core/util/format.ts";
+import { compose, plainText, toPlain, Text } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import { nodeRowKey, ConsistencyRow, type ClusterObservation } from "#cluster/observation/observation.ts";
 import { helpfulCommands, leftOutRows } from "#cluster/health/alerts/consistency.ts";
 import { checkRegion } from "#cluster/health/region/check-region.ts";
@@ -48,7 +49,7 @@ import { readMissingSafeguards } from "./missing-safeguards.ts";
 
 export const ClusterStatus = z.object({
   rows: z.array(ConsistencyRow),
-  verdict: z.string(),
+  verdict: Text,
   health: z.custom<ClusterHealth>(),
   locks: z.array(z.string()),
   booked: Bookings.default({ runs: [], returns: [] }),
@@ -61,7 +62,7 @@ export const ClusterStatus = z.object({
   generations: z.array(z.string()).default([]),
   missing: z.array(Safeguard).default([]),
   /** For people: whether the site is up, the cause, and what it risks. */
-  incident: z.string().exactOptional(),
+  incident: Text.exactOptional(),
   /** A line for what each source sees of a region that does not answer. */
   region: z.array(z.string()).default([]),
   sites: z.array(SiteHealth).readonly().default([]),
@@ -109,16 +110,16 @@ export async function readHealth(
   const level = findWorstLevel(all) === "split" ? "split" : "degraded";
   const value = {
     rows,
-    verdict: summarizeFindings(all).replace(/^\w+/, (word) => `${word}${since}`),
+    verdict: addSince(summarizeFindings(all), since),
     health: toClusterHealth(assessment, cluster.nodes),
     locks: toPlain(locks.map(describeLock)),
     booked,
     drawing,
     glance: nodeTable(drawing, observation.observations),
     next: isFine(all) ? [] : chooseHelp(observation, region),
-    region: (region?.facts ?? []).map(([source, view]) => `${source}: ${view}.`),
+    region: (region?.facts ?? []).map(([source, view]) => `${source}: ${plainText(view)}.`),
     sites: observation.sites,
-    ...(cause && { incident: `${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
+    ...(cause && { incident: compose`${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
     alerts: listFurtherAlerts(assessment.cluster, seen, round),
     drained: listDrained(cluster).map((node) => node.name),
     backups: backups.known ? backups.value : [],
@@ -158,12 +159,18 @@ function chooseHelp(observation: ClusterObservation, region: Alert | undefined):
 /** Milliseconds after which the last monitoring round is too old to date a problem. */
 const staleMs = 5 * 60_000;
 
+/** Puts `since` after the first word of a summary, which is its level: `degraded since 14:05 UTC (5 min): …`. */
+function addSince(summary: string, since: Text): Text {
+  const [level = ""] = /^\w*/.exec(summary) ?? [];
+  return compose`${level}${since}${summary.slice(level.length)}`;
+}
+
 /** Since when the worst problem lasts, with a space before it; empty unless monitoring saw it begin. */
 function describeSince(
   rows: readonly Pick<ConsistencyRow, "key" | "findings">[],
   round: CheckRound | undefined,
   now: number,
-): string {
+): Text {
   if (round === undefined || now - round.at > staleMs) return "";
   const worst = findWorstLevel(rows.flatMap(({ findings }) => findings));
   const keys = new Set(
@@ -172,7 +179,7 @@ function describeSince(
   const since = round.open.filter(({ key }) => keys.has(key)).map((one: ActiveAlert) => one.since);
   if (since.length === 0) return "";
   const first = Math.min(...since);
-  return ` since ${formatUtcTime(first)} (${formatDuration(now - first)})`;
+  return compose` since ${asTime(first)} (${formatDuration(now - first)})`;
 }
 
 /** The alert of an unreachable node stands for all that is unknown about it. */

@@ -5,6 +5,7 @@ import { tableRisks } from "#cluster/database/ops/facts/table-risks.ts";
 import type { Cluster } from "#core/cluster/cluster.ts";
 import type { PlanContext } from "#core/run/playbook.ts";
 import type { InspectionReport } from "#playbooks/steps/inspection/inspection.ts";
+import { toPlain } from "#core/util/text.ts";
 
 /** Names the tables without a key, and those whose ids run out. */
 export async function inspectTables(context: PlanContext, cluster: Cluster): Promise<InspectionReport> {
@@ -14,7 +15,8 @@ export async function inspectTables(context: PlanContext, cluster: Cluster): Pro
     replies.map(({ tables }) => tables),
   );
   const explained = result.alerts.flatMap((alert) => {
-    const reason = `${alert.facts?.map(([table, fact]) => `${table} has ${fact}`).join("; ")}. ${alert.text}`;
+    const { facts, text } = toPlain(alert);
+    const reason = `${facts?.map(([table, fact]) => `${table} has ${fact}`).join("; ")}. ${text}`;
     return toFindings({ alerts: [alert], unknown: [], unknownReasons: [] }).map((one) => ({
       ...one,
       reason,

@@ -51,7 +51,7 @@ export interface ClusterSummary {
   /** `null` before the first check. */
   readonly picture: PictureRef | null;
   /** `null` without backups. */
-  readonly backups: { readonly ok: boolean; readonly text: string } | null;
+  readonly backups: { readonly ok: boolean; readonly text: Text } | null;
 }
 
 /** An unacknowledged notice. */

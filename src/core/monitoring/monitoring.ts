@@ -3,6 +3,7 @@ import { type PastAlert } from "./availability.ts";
 import type { Topology } from "../cards/drawing.ts";
 import type { SuggestedCommand } from "../command/action.ts";
 import type { Json } from "../util/json.ts";
+import type { Text } from "../util/text.ts";
 import { type Notice, type NoticeResolution, type NoticeInput, type NoticeUpdate, type Severity } from "./notice.ts";
 import type { ResourceUse, MemoryUse } from "./capacity.ts";
 import type { ObservedProblem } from "./observation.ts";
@@ -49,7 +50,7 @@ export interface BackupSummary {
   /** Whether all is well. */
   readonly ok: boolean;
   /** What can be restored and what is wrong, in one line without a full stop. */
-  readonly text: string;
+  readonly text: Text;
   /** Everything that was written before can be restored; `null` before the first backup. */
   readonly recoveryPoints: Readonly<Record<BackupKind, number | null>>;
   /** From when on all sites are known to come back. */

@@ -1,6 +1,7 @@
 import { OpsError } from "#core/util/errors.ts";
-import { formatUtcTime } from "#core/util/format.ts";
 import { minuteMs } from "#core/util/time-units.ts";
+import { compose } from "#core/util/text.ts";
+import { asTime } from "#core/util/spans.ts";
 import type { JournalTransaction } from "../journal/journal.ts";
 import type { CheckedCode } from "./one-time-codes.ts";
 
@@ -26,7 +27,7 @@ export async function consumeCode(
   if (now < blockedUntil) {
     return new OpsError({
       code: "too_many_codes",
-      message: `After ${String(row?.["failures"])} wrong one-time codes you have to wait until ${formatUtcTime(blockedUntil + minuteMs)}.`,
+      message: compose`After ${String(row?.["failures"])} wrong one-time codes you have to wait until ${asTime(blockedUntil + minuteMs)}.`,
       hint: "If you did not enter them, someone else is using your account: tell your team.",
     });
   }

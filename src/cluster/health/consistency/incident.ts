@@ -9,7 +9,7 @@ import {
   type ClusterObservation,
   type NodeObservation,
 } from "#cluster/observation/observation.ts";
-import { toPlain } from "#core/util/text.ts";
+import type { Text } from "#core/util/text.ts";
 
 /** What visitors get, as a sentence without its full stop. */
 export function describeSite(observation: ClusterObservation): string {
@@ -45,7 +45,7 @@ function describeWithoutEvidence(observation: ClusterObservation): string {
  */
 export function findCause(
   observation: ClusterObservation,
-): { readonly title: string; readonly text: string } | undefined {
+): { readonly title: string; readonly text: Text } | undefined {
   const alerts = [...checkConsistency(observation).alerts, ...checkObservedDisks(observation).alerts];
-  return toPlain(sortByCause(alerts.filter(({ severity }) => severity !== "info"))[0]);
+  return sortByCause(alerts.filter(({ severity }) => severity !== "info"))[0];
 }

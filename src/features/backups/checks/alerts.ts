@@ -2,8 +2,10 @@ import { lockDays, type BackupCare, type BackupSheet, type BackupTest } from "#c
 import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { SiteDates } from "#core/cluster/site-dates.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
-import { formatDateTime, formatDuration, joinWithAnd } from "#core/util/format.ts";
+import { formatDuration, joinWithAnd } from "#core/util/format.ts";
 import { dayMs, hourMs, minuteMs } from "#core/util/time-units.ts";
+import { compose, joinText, type Text } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import type { Severity } from "#core/monitoring/notice.ts";
 import { listGaps } from "../stretches.ts";
 import { summarizeBackups, type BackupState, type JobState } from "./backups.ts";
@@ -115,12 +117,12 @@ function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyo
   const risk =
     until === null
       ? "If the cluster is lost, they cannot be restored."
-      : `Changes since ${formatDateTime(until)} are not backed up.`;
+      : compose`Changes since ${asDateTime(until)} are not backed up.`;
   return checkResult(
     completeAlert(subject, {
       severity: ageMs === null || ageMs > neglectedMs ? "warning" : "info",
       title: until === null ? `there is no backup of the ${kind} yet` : `the backup of the ${kind} is late`,
-      text: reason === null ? risk : `${risk} ${last?.node} reported: ${reason}`,
+      text: reason === null ? risk : joinText([risk, `${last?.node} reported: ${reason}`]),
       next: statusCommand(cluster),
     }),
   );
@@ -130,9 +132,9 @@ function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyo
 export function summarizeCheck(
   { alerts, unknownReasons }: DetailedCheckResult,
   state: BackupState,
-): { readonly ok: boolean; readonly text: string } {
+): { readonly ok: boolean; readonly text: Text } {
   const problems = [...alerts.map(({ title }) => title), ...unknownReasons];
-  return { ok: problems.length === 0, text: [...new Set(problems), summarizeBackups(state)].join("; ") };
+  return { ok: problems.length === 0, text: joinText([...new Set(problems), summarizeBackups(state)], "; ") };
 }
 
 /**
@@ -163,7 +165,7 @@ function checkCopies({ cluster, state: { copies }, now }: WatchedBackups): Detai
       severity: ageMs > 3 * dayMs ? "warning" : "info",
       next: statusCommand(cluster),
       title: "last night's full backup of the databases is missing",
-      text: `Restores start from the full backup of ${formatDateTime(until)} and take longer each day.${reason}`,
+      text: compose`Restores start from the full backup of ${asDateTime(until)} and take longer each day.${reason}`,
     }),
   );
 }
@@ -196,12 +198,12 @@ function checkDamage({ cluster, care }: WatchedBackups): Alert | null {
 }
 
 /** Describes the gaps that nobody has settled, a sentence each. For its first minutes, the peer's log may still close one. */
-export function describeNewGaps({ state, now, gapsKnownUntil, retentionDays }: WatchedBackups): string[] {
+export function describeNewGaps({ state, now, gapsKnownUntil, retentionDays }: WatchedBackups): Text[] {
   const since = Math.max(gapsKnownUntil ?? 0, now - retentionDays * dayMs);
   return listGaps(state.databases.stretches ?? [])
     .filter(({ before }) => before > since && before < now - lateMs.databases)
     .map(
-      ({ before, after }) => `No time between ${formatDateTime(before)} and ${formatDateTime(after)} can be restored.`,
+      ({ before, after }) => compose`No time between ${asDateTime(before)} and ${asDateTime(after)} can be restored.`,
     );
 }
 
@@ -213,7 +215,7 @@ function checkGaps(backups: WatchedBackups): Alert | null {
     {},
     {
       title: "the backups of the databases have a gap",
-      text: `${gaps.slice(-3).join(" ")} That part of the binary log is damaged or was lost. The full backup after it has all data.`,
+      text: compose`${joinText(gaps.slice(-3))} That part of the binary log is damaged or was lost. The full backup after it has all data.`,
       next: { command: `/backup settle ${backups.cluster}`, label: "Clear the alert" },
     },
   );

@@ -5,7 +5,8 @@ import { BackupStretch } from "../stretches.ts";
 import type { Blueprint, Cluster, Node } from "#core/cluster/cluster.ts";
 import { valueIfKnown, type Observed } from "#core/cluster/fact.ts";
 import { ifSiteExisted, type SiteDates } from "#core/cluster/site-dates.ts";
-import { formatDateTime } from "#core/util/format.ts";
+import { compose, type Text } from "#core/util/text.ts";
+import { asDateTime } from "#core/util/spans.ts";
 import { singleSiteName } from "#core/cluster/site-certificates.ts";
 import type { BackupJob, BackupNotes } from "../ops/facts/backup-notes.ts";
 
@@ -156,14 +157,14 @@ const findOldest = (moments: readonly (number | null)[]): number | null =>
   moments.length === 0 || moments.includes(null) ? null : Math.min(...moments.map(Number));
 
 /** Says what can be restored and what a test has verified, in one line without a full stop. */
-export function summarizeBackups({ recoveryPoint, sites, proven }: BackupState): string {
+export function summarizeBackups({ recoveryPoint, sites, proven }: BackupState): Text {
   if (recoveryPoint === null) return "the first backup has not finished yet";
 
-  const restorable = `everything up to ${formatDateTime(recoveryPoint)} can be restored`;
-  if (proven !== null) return `${restorable}, verified by a test restore as of ${formatDateTime(proven)}`;
+  const restorable = compose`everything up to ${asDateTime(recoveryPoint)} can be restored`;
+  if (proven !== null) return compose`${restorable}, verified by a test restore as of ${asDateTime(proven)}`;
   if (sites.length === 0) return restorable;
 
   const untested = sites.filter((site) => site.proven === null).map(({ name }) => ({ site: name }));
-  if (untested.length === sites.length) return `${restorable}, no restore was tested yet`;
-  return `${restorable}, no restore was tested yet for ${nameSites(untested)}`;
+  if (untested.length === sites.length) return compose`${restorable}, no restore was tested yet`;
+  return compose`${restorable}, no restore was tested yet for ${nameSites(untested)}`;
 }

@@ -19,6 +19,7 @@ import { backupNotes } from "../ops/facts/backup-notes.ts";
 import { checkBackups, summarizeCheck, type BackupRecords, type WatchedBackups } from "./alerts.ts";
 import { judgeBackups } from "./backups.ts";
 import { queryNode, type NodeContext } from "#cluster/observation/query-node.ts";
+import { plainText } from "#core/util/text.ts";
 
 export const takesBackups = ({ role }: Pick<Node, "role">): boolean => role === "db" || role === "nfs";
 
@@ -71,7 +72,7 @@ export const readDeclined = async ({ clusters }: Pick<Services, "clusters">, nam
 /** Returns the line about backups for a cluster's status; none if it has no backups. */
 export async function describeBackups(context: NodeContext, cluster: Cluster): Promise<string[]> {
   const backups = await observeBackups(context, cluster);
-  return backups === null ? [] : [`Backups: ${summarizeCheck(checkBackups(backups), backups.state).text}.`];
+  return backups === null ? [] : [`Backups: ${plainText(summarizeCheck(checkBackups(backups), backups.state).text)}.`];
 }
 
 /** Queries the nodes and the bot's store; `null` for a cluster without backups. */

@@ -9,6 +9,7 @@ import { checkNagios } from "#cluster/admin/checks/nagios.ts";
 import { checkUpdates } from "#cluster/machine/checks/updates.ts";
 import { mutation } from "#test/harness/fixtures/mutations.ts";
 import { framed, recordedCluster, recordings, toldBy } from "#test/harness/fixtures/recorded.ts";
+import { plainText } from "#core/util/text.ts";
 
 const cluster = recordedCluster();
 const all = recordings(cluster).filter(({ scene }) => scene === "watched");
@@ -50,7 +51,8 @@ it("whatever comes back, what is bad is never fine", { timeout: 60_000 }, async 
       const [observed] = toldBy([fact], b(framed([a(output)])));
       const made = judge(observed as Observed<never>);
       expect(isFine(made)).toBe(false);
-      for (const { title, text } of made.alerts) expect(title + text).not.toMatch(/undefined|NaN|[\p{Cc}\p{Cf}]/u);
+      for (const { title, text } of made.alerts)
+        expect(title + plainText(text)).not.toMatch(/undefined|NaN|[\p{Cc}\p{Cf}]/u);
     }),
     { numRuns: 10_000, seed: 3 },
   );

@@ -5,6 +5,7 @@ import { checkBackups, checkUnprotected, type WatchedBackups } from "#features/b
 import { judgeBackups, summarizeBackups, type NodeNotes } from "#features/backups/checks/backups.ts";
 import type { BackupNote, BackupNotes } from "#features/backups/ops/facts/backup-notes.ts";
 import { aCluster, aSite } from "#test/harness/fixtures/cluster.ts";
+import { plainText, toPlain } from "#core/util/text.ts";
 
 const cluster = aCluster({ sites: [aSite("shop"), aSite("blog")] });
 const now = Date.parse("2026-12-22T12:00:00Z");
@@ -61,7 +62,7 @@ const found = (backups: WatchedBackups) =>
 it("is quiet while one node of each pair does its work", () => {
   const backups = watch({});
   expect(checkBackups(backups)).toMatchObject({ alerts: [], unknown: [] });
-  expect(summarizeBackups(backups.state)).toBe(
+  expect(plainText(summarizeBackups(backups.state))).toBe(
     "everything up to 2026-12-22 11:52 UTC can be restored, verified by a test restore as of 2026-12-20 12:00 UTC",
   );
   expect(found(watch({ db1: null, nfs2: null }))).toEqual([]);
@@ -122,7 +123,7 @@ describe("late backups", () => {
 
   it("say what the node noted, and what leads on", () => {
     const late = watch({ db2: { ...usual["db2"], logs: note(0, failed(20 * minute, "The bucket is full.")) } });
-    expect(checkBackups(late).alerts).toMatchObject([
+    expect(toPlain(checkBackups(late).alerts)).toMatchObject([
       {
         text: "Changes since 2026-12-22 11:40 UTC are not backed up. db2 reported: The bucket is full.",
         next: { command: "/backup status prod" },
