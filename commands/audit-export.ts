@@ -21,7 +21,7 @@ export default command({
             .transform(Number),
           z.union([z.iso.date(), z.iso.datetime()]).transform((time) => new Date(time).toISOString()),
         ],
-        "since is the number of a record, or a time like 2026-01-31 or 2026-01-31T14:00:00Z",
+        "give the number of a record, or a time like 2026-01-31 or 2026-01-31T14:00:00Z",
       )
       .describe("a date, a time in UTC or the number of a record")
       .meta({ examples: ["2026-01-31"] })

@@ -4,6 +4,7 @@ import { joinWithOr } from "#core/util/format.ts";
 import { Environment, SafeApiUrl } from "./config-schema.ts";
 import { envPath, readTextFile } from "./env-file.ts";
 import { describeCut, listEnvLines } from "./env-lines.ts";
+import { plainMessages } from "#core/util/schema-messages.ts";
 
 const known = Object.keys(Environment.shape);
 /** Other programs have variables that look like the rest. */
@@ -28,7 +29,7 @@ export function findVariableProblems(env: Readonly<Record<string, string | undef
       : [`${place}${place && ": "}there is no variable ${name}; did you mean ${joinWithOr(near)}?`];
   });
   const unsafe = ["LINODE_API_URL", "LINODE_FENCE_URL"].flatMap((name) => {
-    const { error } = SafeApiUrl.optional().safeParse(env[name]);
+    const { error } = SafeApiUrl.optional().safeParse(env[name], plainMessages);
     const place = error === undefined ? "" : placeOfVariable(name, path);
     return (error?.issues ?? []).map(({ message }) => `${place}${place && ": "}\`${name}\`: ${message}`);
   });

@@ -27,7 +27,7 @@ export function describeIssue(
   const isTyped = "code" in issue && issue.code !== "custom";
   if (isTyped && given?.value === undefined && given !== null) {
     const [meaning = ""] = (schema.description ?? "").split(/[:.;(]/, 1);
-    return `\`${key}\` is missing: ${lowerFirst(meaning.trim())}${suchAs}`;
+    return `\`${key}\` is missing${meaning === "" ? "" : `: ${lowerFirst(meaning.trim())}`}${suchAs}`;
   }
   if (isTyped && given?.value === null) return `\`${key}\` is empty${suggestValue(schema, suchAs)}`;
   if ("issues" in issue) return `\`${key || "name"}\`: ${issue.issues[0]?.message}`;
@@ -73,7 +73,7 @@ function describeExpected(schema: Schema, suchAs: string, given: { readonly valu
   const correction = isQuoted ? `; remove the quotes around ${value}` : found;
   if (type === "boolean") return `true or false${correction}`;
   if (words !== undefined) return `${joinWithOr(words.map(String))}${found}`;
-  if (type !== "integer" && type !== "number") return `${suchAs.replace(", such as", "like") || "text"}${found}`;
+  if (type !== "integer" && type !== "number") return `text${suchAs}${found}`;
   const bounds = minimum === undefined || maximum === undefined ? "" : ` from ${minimum} to ${maximum}`;
   return `a number${bounds}${suchAs}${correction}`;
 }
@@ -85,4 +85,5 @@ function formatYaml(value: unknown): string {
   return text.length > 80 ? "" : text;
 }
 
-const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
+/** An abbreviation such as SMTP keeps its capitals. */
+const lowerFirst = (text: string): string => text.replace(/^[A-Z](?![A-Z])/, (letter) => letter.toLowerCase());

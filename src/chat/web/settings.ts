@@ -13,7 +13,7 @@ const PublicUrl = z
   .url({ protocol: /^https?$/ })
   .refine(
     (text) => URL.canParse(text) && new URL(text).href === `${new URL(text).origin}/`,
-    "an address without a path",
+    "write the address without a path, like https://nonet.example.org",
   )
   .refine(
     (text) => {

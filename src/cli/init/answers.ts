@@ -2,10 +2,11 @@ import type { z } from "zod";
 import { findByName, type ChatEntry } from "#chat/find-by-name.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { joinWithOr } from "#core/util/format.ts";
+import { plainMessages } from "#core/util/schema-messages.ts";
 
 /** Checks an answer as the configuration file would. @throws OpsError with the reason. */
 export function parseAnswer<T>(schema: z.ZodType<T>, answer: unknown): T {
-  const parsed = schema.safeParse(answer);
+  const parsed = schema.safeParse(answer, plainMessages);
   if (parsed.success) return parsed.data;
   throw new OpsError({ code: "bad_answer", message: parsed.error.issues.map(({ message }) => message).join("; ") });
 }

@@ -6,6 +6,7 @@ import { Secret } from "#core/util/secret.ts";
 import { Environment, SafeApiUrl } from "#config/config-schema.ts";
 import { checkToken } from "./answers.ts";
 import type { Setup } from "./setup.ts";
+import { plainMessages } from "#core/util/schema-messages.ts";
 
 const linodeToken = `Linode
 Create two API tokens at https://cloud.linode.com/profile/tokens
@@ -29,7 +30,7 @@ type TokenSetup = Pick<Setup, "interview" | "env" | "secrets">;
 /** Opens Linode's API with a token. */
 function openApi(env: Setup["env"]) {
   const given = env["LINODE_API_URL"] || undefined;
-  const { error } = SafeApiUrl.optional().safeParse(given);
+  const { error } = SafeApiUrl.optional().safeParse(given, plainMessages);
   if (error !== undefined)
     throw new OpsError({ code: "bad_config", message: `\`LINODE_API_URL\`: ${error.issues[0]?.message}.` });
   const baseUrl = Environment.shape.LINODE_API_URL.parse(given);

@@ -12,6 +12,7 @@ import {
   type Role,
 } from "./blueprint.ts";
 import { OpsError } from "../util/errors.ts";
+import { plainMessages } from "../util/schema-messages.ts";
 
 export * from "./blueprint.ts";
 
@@ -225,7 +226,7 @@ export const withThisSite = (blueprint: Blueprint, site: HostedSite): Blueprint 
 
 /** Returns the blueprint with these sites. @throws OpsError `bad_site` */
 export function withSites(blueprint: Blueprint, sites: readonly unknown[]): Blueprint {
-  const parsed = Blueprint.safeParse({ ...blueprint, sites });
+  const parsed = Blueprint.safeParse({ ...blueprint, sites }, plainMessages);
   if (parsed.success) return parsed.data;
   const reasons = parsed.error.issues.map(({ message }) => message);
   // The path of an issue is “sites”, the index of the site, and the key.

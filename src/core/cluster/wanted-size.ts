@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { plainMessages } from "../util/schema-messages.ts";
 import { StorageMb, WebCount, type Role } from "./blueprint.ts";
 
 /** As all plans of Linode are called: `g6-standard-4`. */
@@ -36,7 +37,7 @@ export const WantedSize = z
     const storage = StorageMb.safeParse(storageMbOf(text));
     if (storage.success) return formatStorage(storage.data).replace(" ", "");
     const isNumber = /^-?\d+$/.test(text);
-    const count = WebCount.safeParse(isNumber ? Number(text) : text);
+    const count = WebCount.safeParse(isNumber ? Number(text) : text, plainMessages);
     if (count.success) return count.data;
     context.addIssue({ code: "custom", message: isNumber ? (count.error.issues[0]?.message ?? "") : "" });
     return z.NEVER;

@@ -2,7 +2,7 @@ import type { z } from "zod";
 import { cleanWord, maxWordLength, removeInvisible } from "./words.ts";
 import type { Command } from "./command.ts";
 import { OpsError } from "../util/errors.ts";
-import { joinWithAnd, joinWithOr, toSingleLine } from "../util/format.ts";
+import { endSentence, joinWithAnd, joinWithOr, toSingleLine } from "../util/format.ts";
 import {
   endsWithDuration,
   exampleValueOf,
@@ -110,14 +110,22 @@ export function findOptionProblems(command: Command, values: OptionValues): Reco
         const [given, limit] = [value.length, option.maxLength].map((count) => count.toLocaleString("en-US"));
         return [option.name, `${option.name} has ${given} characters, and can have at most ${limit}.`];
       }
-      return [option.name, `${option.name} is ${describeValue(option)}, not “${toSingleLine(value, 40)}”.`];
+      return [option.name, describeWrongValue(option, value)];
     }),
   );
 }
 
-/** `a number from 2 to 9`, `db or web`, `name of a node, such as db1`. */
+/** The description of a text option can be any phrase, so it stands apart from the sentence. */
+function describeWrongValue(option: Option, value: string): string {
+  const typed = `“${toSingleLine(value, 40)}”`;
+  if (option.kind === "text" && option.choices === null)
+    return `${option.name} cannot be ${typed}. ${endSentence(`Expected: ${option.description}`)}`;
+  return `${option.name} must be ${describeValue(option)}, not ${typed}.`;
+}
+
+/** `a number from 2 to 9`, `“db” or “web”`, `name of a node, such as db1`. */
 function describeValue({ kind, choices, min, max, description }: Option): string {
-  if (choices !== null) return joinWithOr(choices);
+  if (choices !== null) return joinWithOr(choices.map((choice) => `“${choice}”`));
   if (kind === "boolean") return "true or false";
   if (kind === "text") return description;
   const bounds = [min === null ? "" : ` from ${min}`, max === null ? "" : ` to ${max}`];

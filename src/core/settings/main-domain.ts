@@ -27,5 +27,5 @@ export function findMainDomainProblem({ domains, mainDomain }: SiteDomains): str
   if (mainDomain === undefined) return undefined;
   if (isWildcard(mainDomain)) return "the main domain cannot be a wildcard";
   if (domains.some((domain) => domain.toLowerCase() === mainDomain.toLowerCase())) return undefined;
-  return `the main domain must be one of the site's domains: ${domains.join(", ")}`;
+  return `the main domain must be one of the site's domains${domains.length === 0 ? "" : `: ${domains.join(", ")}`}`;
 }

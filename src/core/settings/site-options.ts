@@ -5,6 +5,7 @@ import { deepEqual } from "../cluster/operation.ts";
 import { OpsError, toFailure } from "../util/errors.ts";
 import { endSentence, joinWithOr } from "../util/format.ts";
 import { canonicalJson } from "../util/json.ts";
+import { describeSchemaIssue } from "../util/schema-messages.ts";
 import type { HostedSite } from "./hosted-site.ts";
 import { listContradictions } from "./hosted-sites.ts";
 import { completeSite, listApplicationJobs } from "./site-app.ts";
@@ -166,10 +167,7 @@ export function findKeptJobs(site: HostedSite, { cron }: TypedSiteOptions): Jobs
 function validate({ schema }: SiteOption, value: unknown): unknown {
   const parsed = schema.safeParse(value, { error: describeIssue });
   if (parsed.success) return parsed.data;
-  // For an invalid key of a record, the useful message is that of the nested issue.
-  const messages = parsed.error.issues.map(
-    (one) => (one.code === "invalid_key" ? (one.issues[0] ?? one) : one).message,
-  );
+  const messages = parsed.error.issues.map(({ message }) => message);
   const own = unwrapOptional(schema);
   throw badEntry(own instanceof z.ZodNumber ? describeRange(own) : [...new Set(messages)].join("; "));
 }
@@ -178,12 +176,9 @@ const describeRange = ({ minValue, maxValue }: z.ZodNumber): string =>
   `give a whole number from ${minValue?.toLocaleString("en-US")} to ${maxValue?.toLocaleString("en-US")}, or ${defaultValue}`;
 
 function describeIssue(issue: z.core.$ZodRawIssue): string {
-  const subject = issue.path?.findLast((part) => typeof part === "string") ?? "a value";
   if (issue.code === "invalid_value") return `give ${joinWithOr([...issue.values.map(String), defaultValue])}`;
   if (issue.code === "invalid_type" && issue.expected === "boolean") return `give on, off or ${defaultValue}`;
-  if (issue.code === "too_small") return `${subject} must be at least ${issue.minimum}`;
-  if (issue.code !== "too_big") return `${subject} has a form that this option does not take`;
-  return `${subject} can be at most ${issue.maximum}${issue.origin === "string" ? " characters long" : ""}`;
+  return describeSchemaIssue(issue);
 }
 
 /** Rewrites the times in the entries of a list so that they mean the same anywhere and at any time. */

@@ -10,6 +10,7 @@ import { secretMask } from "#core/util/secret.ts";
 import { forInput, type Playbook } from "#core/run/playbook.ts";
 import type { Runs, RunRequest } from "./runs.ts";
 import { findBuiltIn } from "#core/command/built-in-names.ts";
+import { plainMessages } from "#core/util/schema-messages.ts";
 
 export interface RunStarter extends Pick<BotEngine, "start" | "repeat"> {
   /** What runs of this playbook of Nonet are called: an extension may have its name. */
@@ -54,7 +55,7 @@ export function createRunStarter(runs: Runs, playbooks: readonly Playbook[], now
 
 /** @throws OpsError `bad_input` */
 function toRequest(playbook: Playbook, input: unknown, actor: string, resumes: string | null): RunRequest {
-  const parsed = playbook.input.safeParse(input);
+  const parsed = playbook.input.safeParse(input, plainMessages);
   if (!parsed.success) {
     const problems = parsed.error.issues.map(({ path, message }) => `${path.join(".") || "input"}: ${message}`);
     throw new OpsError({ code: "bad_input", message: `${problems.join("; ")}.` });

@@ -59,7 +59,7 @@ describe("what cannot be done is answered to the one who typed it", () => {
   it.each([
     [
       "/cluster scale demo web three",
-      "count is 2 to 20 web servers, a Linode plan such as g6-standard-4, or a storage size such as 100GB, not “three”. Usage: /cluster scale [cluster] ROLE COUNT [for DURATION]",
+      "count cannot be “three”. Expected: 2 to 20 web servers, a Linode plan such as g6-standard-4, or a storage size such as 100GB. Usage: /cluster scale [cluster] ROLE COUNT [for DURATION]",
     ],
     ["/cluster scale", "/cluster scale is incomplete. Add a role and a count: /cluster scale demo web 4"],
     ["/node reboot", "/node reboot is incomplete. Add a node: /node reboot demo NODE"],

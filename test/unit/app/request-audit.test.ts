@@ -153,7 +153,7 @@ it("verifies, exports and shows the newest hash by commands", async () => {
   ]);
   expect(exported.data).toEqual({ records: lines, next: null });
   expect(await result("/audit export 2099-01-31")).toMatchObject({ verdict: "0 records", text: "" });
-  await expect(result("/audit export yesterday")).rejects.toThrow("since is the number of a record, or a time");
+  await expect(result("/audit export yesterday")).rejects.toThrow("since: give the number of a record, or a time");
   await expect(result("/audit export", "bob")).rejects.toMatchObject({ code: "forbidden" });
 });
 

@@ -29,13 +29,13 @@ test.each([
   ["web", "21", "a cluster has at most twenty web servers"],
   ["db", "100GB", "only nfs has a storage size; for a larger disk of db, name a larger Linode plan"],
   ["nfs", "3", "name a Linode plan such as g6-standard-4, or a storage size such as 100GB"],
-  ["nfs", "64MB", "or a storage size such as 100GB, not “64MB”"],
-  ["nfs", "100TB", "or a storage size such as 100GB, not “100TB”"],
-  ["nfs", "1.5GB", "not “1.5GB”"],
+  ["nfs", "64MB", "count cannot be “64MB”. Expected: 2 to 20 web servers, a Linode plan"],
+  ["nfs", "100TB", "count cannot be “100TB”. Expected: 2 to 20 web servers, a Linode plan"],
+  ["nfs", "1.5GB", "cannot be “1.5GB”"],
   ["db", "3", "the number of db nodes is fixed; to change their size, name a Linode plan"],
-  ["db", "g6", "or a storage size such as 100GB, not “g6”"],
-  ["web", "2.5", "or a storage size such as 100GB, not “2.5”"],
-  ["web", "g6-standard-4; reboot", "not “g6-standard-4; reboot”"],
+  ["db", "g6", "count cannot be “g6”. Expected: 2 to 20 web servers, a Linode plan"],
+  ["web", "2.5", "count cannot be “2.5”. Expected: 2 to 20 web servers, a Linode plan"],
+  ["web", "g6-standard-4; reboot", "cannot be “g6-standard-4; reboot”"],
 ])("%s %s is refused", (role, typed, why) => {
   expect(() => read(role, typed)).toThrow(why);
 });

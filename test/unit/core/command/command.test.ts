@@ -150,9 +150,9 @@ describe("what is wrong is said in words for people", () => {
     run: () => Promise.resolve(respond({ ok: true, verdict: "" })),
   });
   it.each([
-    ["/drain demo three db1", "count is a number from 2 to 9, not “three”."],
-    ["/drain demo 12 db1", "count is a number from 2 to 9, not “12”."],
-    ["/drain demo 3 db1 fast", "how is slowly or at once, not “fast”."],
+    ["/drain demo three db1", "count must be a number from 2 to 9, not “three”."],
+    ["/drain demo 12 db1", "count must be a number from 2 to 9, not “12”."],
+    ["/drain demo 3 db1 fast", "how must be “slowly” or “at once”, not “fast”."],
   ])("%s", (text, problem) =>
     expect(() => parse(text, ["demo"], [drain])).toThrow(
       expect.objectContaining({ message: problem, hint: "Usage: /drain [cluster] COUNT NODE [how]" }),

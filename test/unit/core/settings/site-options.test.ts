@@ -102,7 +102,7 @@ test.for([
   [{ domains: "-shop.example.org" }, "domains: a site needs a domain."],
   [{ domains: "a.example.org,+b.example.org" }, "domains: some entries have + or - before them"],
   [{ workers: "+" }, "workers: some entries have + or - before them"],
-  [{ workers: "+21x php a.php" }, "workers: count can be at most 20."],
+  [{ workers: "+21x php a.php" }, "workers: count must be at most 20."],
   [{ workers: "+2 php a.php" }, "does not look like “2x php artisan queue:work”"],
   [{ workers: '+php "a.php' }, "workers: A quote is not closed."],
   [{ commands: "-status" }, "commands: “status” cannot be removed, because it is not in the list."],
