@@ -1,3 +1,4 @@
+import { addressChange } from "#background/address-change/feature.ts";
 import { capacity } from "#background/capacity/feature.ts";
 import { comparison } from "#background/comparison/feature.ts";
 import { drift } from "#background/drift/feature.ts";
@@ -22,6 +23,7 @@ export const features: readonly Feature[] = [
   nights,
   comparison,
   retirement,
+  addressChange,
   maskedOptions,
   removedSites,
 ];

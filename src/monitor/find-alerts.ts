@@ -29,6 +29,9 @@ export async function findAlerts(context: CheckRoundContext, round: ObservedRoun
   const changes = activeRun(round.changes) === undefined ? await context.changes() : round.changes;
   const run = activeRun(changes);
   const regionTrouble = await checkRegion(context, observation, run?.command ?? null);
+  const ofFeatures = await Promise.all(
+    context.features.flatMap((feature) => feature.checkEveryRound?.(context.services, cluster) ?? []),
+  );
   await yieldToEventLoop();
   const now = context.services.clock.now();
 
@@ -50,6 +53,7 @@ export async function findAlerts(context: CheckRoundContext, round: ObservedRoun
     moves.result,
     checkHandOvers(observation),
     periodic.result,
+    ...ofFeatures,
     checkFailedReadings(cluster.blueprint.name, periodic.schedules),
   );
   return { ...round, changes, now, run, found, regionTrouble, moves, periodic };

@@ -3,6 +3,7 @@ import type { Fact } from "#core/cluster/fact.ts";
 import type { CheckRound } from "#core/monitoring/monitoring.ts";
 import type { SiteHealth } from "#core/monitoring/site-health.ts";
 import type { SiteSurvey } from "#cluster/health/site-survey.ts";
+import type { CheckResult } from "#cluster/observation/alert.ts";
 import type { NodeContext } from "#cluster/observation/query-node.ts";
 import type { Services } from "#core/run/services.ts";
 import type { CheckStates, PeriodicCheck } from "#cluster/observation/periodic-check.ts";
@@ -25,6 +26,8 @@ export interface UnattendedRecovery {
 /** What a feature adds to monitoring. */
 export interface MonitoredFeature {
   readonly checks?: readonly PeriodicCheck[];
+  /** A check that every round runs. It may read the store, but must not wait for a node or for Linode. */
+  checkEveryRound?(services: Services, cluster: Cluster): Promise<CheckResult>;
   /** Finds out in every round what visitors get. `before` is what it found last. */
   createSiteSurvey?(context: NodeContext, cluster: Cluster, before: readonly SiteHealth[]): Promise<SiteSurvey>;
   /** Facts that every round sends to a node for their effect; their values are not used. */

@@ -30,7 +30,7 @@ import { listRetiredAddresses, retireMachines } from "#playbooks/region/steps/re
 import { leadsToInstaller } from "#playbooks/sites/steps/check-version.ts";
 import { closeSites } from "#playbooks/sites/steps/traffic/change-gates.ts";
 import { requestAllPages } from "#playbooks/sites/steps/visit-sites.ts";
-import { switchDomains } from "#playbooks/steps/balancer/domain-records.ts";
+import { switchDomains, type SwitchedDomains } from "#playbooks/steps/balancer/domain-records.ts";
 import { revokeOldKeys } from "./rotate-backup-keys.ts";
 import { reportRelease, type ReleasedRecords } from "#playbooks/steps/dns/release-records.ts";
 import { returnRecords } from "#playbooks/steps/dns/return-records.ts";
@@ -82,7 +82,7 @@ export async function restoreSites(
   await closeInstallers(run, cluster, visits);
   const from = [restoring.formerAddress ?? [], restoring.retiredAddresses].flat();
   const returnedRecords = await returnRecords(run, cluster);
-  const { advice: domainAdvice } = await switchDomains(run, cluster, from);
+  const domains = await switchDomains(run, cluster, from);
   const verification = await verifyCluster(run, cluster);
   await endRestore(run, name);
 
@@ -96,7 +96,7 @@ export async function restoreSites(
     paused,
     visits,
     returnedRecords,
-    domainAdvice,
+    domains,
     verification,
   });
   const withRetirement = retired === undefined ? result : addRetirement(result, retired, await retirement);
@@ -241,12 +241,12 @@ interface RestoreOutcome {
   readonly paused: PausedSites;
   readonly visits: readonly SiteVisit[];
   readonly returnedRecords: string;
-  readonly domainAdvice: string;
+  readonly domains: SwitchedDomains;
   readonly verification: Awaited<ReturnType<typeof verifyCluster>>;
 }
 
 function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
-  const { until, point, reports, paused, visits, returnedRecords, domainAdvice, verification } = outcome;
+  const { until, point, reports, paused, visits, returnedRecords, domains, verification } = outcome;
   const { name, regions } = cluster.blueprint;
   const problems: string[] = [];
   const next: SuggestedCommand[] = [];
@@ -291,11 +291,14 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
     paused.missed,
     files,
     returnedRecords,
-    domainAdvice,
+    domains.switched.length > 0 &&
+      `Nonet has switched ${nameSome(domains.switched)} at Linode. Visitors may get the old address until the TTL has passed.`,
+    domains.advice,
   );
+  const doubts = joinSentences(...problems, describeDomainsLeft(domains));
   return {
     ok: problems.length === 0,
-    verdict: problems.length === 0 ? `${running}. All checks passed.` : `${running}. But: ${problems.join(" ")}`,
+    verdict: doubts === "" ? `${running}. All checks passed.` : `${running}. But: ${doubts}`,
     table: {
       columns: ["site", "restored to", "answer"],
       rows: visits.map(({ site, answer }) => [
@@ -305,7 +308,7 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
       ]),
     },
     ...(text !== "" && { text }),
-    ...(domainAdvice !== "" && {
+    ...(domains.advice !== "" && {
       manualStep: `change the DNS records below, or their visitors will not reach ${name}`,
     }),
     next,
@@ -316,6 +319,14 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
       sites: visits.map(({ site, isFine }) => ({ site, ok: isFine })),
     },
   };
+}
+
+/** The sites were visited at the cluster's address, so those checks say nothing about DNS. Empty if no record is left to people. */
+function describeDomainsLeft({ left, stale }: SwitchedDomains): string {
+  if (stale !== null) return `Not all visitors arrive yet, because ${stale}.`;
+  return left.length === 0
+    ? ""
+    : `Nonet cannot confirm that DNS leads visitors of ${nameSome(left)} to the new address.`;
 }
 
 /** The name by which users know the site of a report. */

@@ -4,6 +4,7 @@ import { domainsOf, isZoneAllowed, type Blueprint, type Cluster } from "#core/cl
 import type { PlanContext, Run } from "#core/run/playbook.ts";
 import { toFailure } from "#core/util/errors.ts";
 import { formatDuration, joinWithAnd } from "#core/util/format.ts";
+import { beginAddressChange, describeStaleDomains, resolveDomains } from "#features/hosting/sites/address-change.ts";
 import { joinLines } from "../join-text.ts";
 
 /** Why a record is switched, needs nothing, or is left to people; each with its words for a plan. */
@@ -80,32 +81,51 @@ function nameRecord({ domain, record, ttlSeconds }: PlannedDomainRecord): string
 const SwitchedDomains = z.object({
   /** The domains whose records this step has changed. */
   switched: z.array(z.string()),
+  /** The domains whose records people must change, and that admin1 has not seen at the new address. */
+  left: z.array(z.string()).default([]),
+  /** Says which of them still resolve to an old address, without a full stop; `null` if none does. */
+  stale: z.string().nullable().default(null),
   /** Lines that name each record that people must change, and the new address; empty without any. */
   advice: z.string(),
 });
 export type SwitchedDomains = z.infer<typeof SwitchedDomains>;
 
 /**
- * Points the A records at Linode that have an address of `from` to the cluster's public address, as one step that needs
- * no node. The sites are served already, so a failure of the API only becomes part of the advice.
+ * Points the A records at Linode that have an address of `from` to the cluster's public address, and starts to follow those
+ * that people must change. The sites are served already, so a failure of the API or of admin1 only becomes part of the advice.
  */
 export function switchDomains(run: Run, cluster: Cluster, from: readonly string[]): Promise<SwitchedDomains> {
   const { address } = cluster.floating.lb;
   return run.step({ name: "switch domains", title: "Switch DNS records", value: SwitchedDomains }, async (context) => {
     const switched = new Set<string>();
-    const left: string[] = [];
+    const manual: (PlannedDomainRecord & { readonly obstacle: string })[] = [];
     for (const one of await planDomainSwitch(context, cluster.blueprint, from, address)) {
       if (one.why === "new_address" || one.why === "alias") continue;
       const obstacle = one.isAtLinode ? await switchRecord(context, one, address) : `${reasons[one.why]}.`;
       if (obstacle === null) switched.add(one.domain);
-      else left.push(`${nameRecord(one)}: ${obstacle}`);
+      else manual.push({ ...one, obstacle });
     }
-    const advice = left.length === 0 ? "" : joinLines(`These names must lead to ${address}:`, ...left);
+
+    const answers = await resolveDomains(context, cluster, listDomains(manual));
+    const change = await beginAddressChange(context.services, cluster, from, answers);
+    // admin1 may not be given an AAAA record, so its answer does not show that one is gone.
+    const left = manual.filter(({ domain, why }) => why === "ipv6" || answers.get(domain)?.join(" ") !== address);
+    const lines = left.map((one) => `${nameRecord(one)}: ${one.obstacle}`);
+    const value = {
+      switched: [...switched],
+      left: listDomains(left),
+      stale: change.stale.length === 0 ? null : describeStaleDomains(change),
+      advice: lines.length === 0 ? "" : joinLines(`These names must lead to ${address}:`, ...lines),
+    };
     const sentence =
       switched.size === 0 ? "No record was changed." : `Pointed ${joinWithAnd([...switched])} to ${address}.`;
-    return { sentence, value: { switched: [...switched], advice }, changed: switched.size };
+    return { sentence, value, changed: switched.size };
   });
 }
+
+const listDomains = (records: readonly PlannedDomainRecord[]): string[] => [
+  ...new Set(records.map(({ domain }) => domain)),
+];
 
 /**
  * Adds the new record before it removes the old one, so that the name always has one. Returns `null`, or what people

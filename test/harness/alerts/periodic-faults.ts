@@ -1,3 +1,4 @@
+import { checkAddressChange } from "#background/address-change/feature.ts";
 import { offerExport } from "#background/region/export-check.ts";
 import { comparisonCheck } from "#background/comparison/comparison-check.ts";
 import type { CheckResult } from "#cluster/observation/alert.ts";
@@ -209,6 +210,9 @@ export const periodicFaults = {
   "comparison differs": setComparison({ different: [{ ...compared, verdict: "rows" }] }),
   "comparison incomplete": setComparison({ uncompared: [{ ...compared, verdict: "busy" }] }),
   "retired writes": report({ alerts: [offerExport(name, "us-ord")] }),
+  "dns stale": report(
+    checkAddressChange(cluster, { formerAddresses: ["203.0.113.7"], stale: ["shop.example.org"], unresolved: [] }),
+  ),
   "root key": report(checkRootKeys("web1", know([{ key: web1.hostKey ?? "", comment: "dave@laptop" }]), [], blueprint)),
 
   room: report(

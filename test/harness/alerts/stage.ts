@@ -32,6 +32,7 @@ class AlertStage {
   shop: Partial<SiteHealth> = {};
   /** What the periodic checks find. */
   found: readonly Alert[] = [];
+  features: CheckRoundContext["features"] = [];
   /** What the vault has of the backups. */
   backups: { readonly restoring?: object } | null = {};
   runs: readonly ChangingRun[] = [];
@@ -97,7 +98,7 @@ class AlertStage {
     return {
       services,
       provider: createProviderCache(services),
-      features: [{ createSiteSurvey: async () => survey }],
+      features: [{ createSiteSurvey: async () => survey }, ...this.features],
       schedules: [
         {
           ...periodicCheck({ name: "scene", everyMs: roundMs, evaluate }),

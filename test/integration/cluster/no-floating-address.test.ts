@@ -3,7 +3,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { faultApi } from "#packages/lab/src/faults.ts";
-import { openBot, type Bot } from "#bot/bot.ts";
+import { openBot, type Bot, type NodeAccess } from "#bot/bot.ts";
 import { submit } from "#chat/console/client.ts";
 import { liveConfig } from "#config/reload.ts";
 import { machineOwner, socketPath } from "#config/state-dir.ts";
@@ -24,6 +24,20 @@ export const hurry = playbook({
   },
 });`;
 
+/** Simulated domains would resolve to each new address at once, and leave people no record to change. */
+const accessWithoutDns: NodeAccess = async (...given) => {
+  const access = await quickAccess(...given);
+  const connect: typeof access.connect = (cluster, node) => {
+    const target = access.connect(cluster, node);
+    const read: typeof target.read = async (facts, options) => {
+      const answers: readonly unknown[] = await target.read(facts, options);
+      return facts.map(({ name }, at) => (name === "domain addresses" ? [] : answers[at])) as never;
+    };
+    return { ...target, read };
+  };
+  return { ...access, connect };
+};
+
 let bench: Bench;
 let bot: Bot;
 let zone: string;
@@ -35,7 +49,7 @@ beforeAll(async () => {
   const site = { domains: ["example.org", "example.com"] };
   const clusters = [Blueprint.parse({ name: "demo", operators: ["198.18.254.2/32"], site, declined: ["backups"] })];
   const config = { ...(await benchConfig(bench)), clusters, extensions };
-  bot = await openBot(await liveConfig(() => Promise.resolve(config)), quickAccess);
+  bot = await openBot(await liveConfig(() => Promise.resolve(config)), accessWithoutDns);
   await faultApi(bench.apiDir, { addressTicket: true });
   const created = await call("POST", "domains", { domain: "example.org", type: "master", soa_email: "a@example.org" });
   zone = `domains/${(created as { id: number }).id}/records`;

@@ -1,6 +1,7 @@
 // @module-tag ci
 import { expect, test } from "vitest";
 import { OpsError } from "#core/util/errors.ts";
+import { eventually } from "#test/harness/test-run/eventually.ts";
 import { openRegionHarness } from "./region-harness.ts";
 
 const countByRegion = (machines: readonly { region: string }[]) =>
@@ -16,6 +17,7 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
     hint: expect.stringContaining("/failover region demo"),
   });
 
+  harness.script().facts = { "domain addresses": [harness.address] };
   const { result, asked, runId } = await harness.type("/failover region demo");
   expect(result).toMatchObject({ ok: true, data: { region: "us-sea" } });
   expect(await harness.readRisk(runId)).toBe("dataloss");
@@ -32,6 +34,11 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
   const [address] = (await harness.machine("lb1")).addresses.extra;
   expect(await harness.readRecords()).toEqual([{ type: "A", value: address, ttlSeconds: 3600 }]);
   expect(result).toMatchObject({ text: expect.stringContaining("blog.example.net"), manualStep: expect.any(String) });
+  const stale = `blog.example.net still points to the old address ${harness.address}`;
+  expect(result.verdict).toContain(`UTC. But: Not all visitors arrive yet, because ${stale}.`);
+  await harness.listen();
+  await eventually(async () => expect((await harness.type("/cluster status demo")).card.verdict).toContain(stale));
+  harness.resetScript();
   for (const key of Object.values(harness.backups.buckets)) {
     const storage = await harness.cloud.openObjectStorage(harness.backups.endpoint, key);
     const writing = storage.save(key.bucket, "late", "a write of an old machine", harness.context);
@@ -66,6 +73,8 @@ test("a healthy cluster moves without loss and back, and keeps a pause that peop
   harness.resetScript();
   const { result, asked } = await harness.type("/failover region demo us-sea");
   expect(JSON.stringify(asked[0])).toContain("All rows and files move");
+  // Simulated domains resolve to the new address at once.
+  expect([result.verdict, result.manualStep]).toEqual([expect.stringMatching(/All checks passed\.$/), undefined]);
   expect(result).toMatchObject({
     ok: true,
     table: {

@@ -46,7 +46,8 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-const contextOn = (cloud: Cloud) => ({ ...testContext(), services: { cloud } }) as unknown as PlanContext;
+const snapshots = { last: () => Promise.resolve(undefined), keep: () => Promise.resolve() };
+const contextOn = (cloud: Cloud) => ({ ...testContext(), services: { cloud, snapshots } }) as unknown as PlanContext;
 const fail = () => Promise.reject(new OpsError({ code: "cloud_down", message: "Linode is down." }));
 
 function switchOn(cloud: Cloud) {
@@ -84,7 +85,7 @@ test("a failing API fails neither plan nor step, and no name loses its record", 
 
 test("a switch changes only the old address, also after one that ended half way", async () => {
   await switchOn({ ...cloudOn(bench), removeDomainRecord: fail });
-  const { switched, advice } = await switchOn(cloudOn(bench));
+  const { switched, advice, left } = await switchOn(cloudOn(bench));
   expect(switched).toEqual(["example.org", "*.example.org"]);
   expect(await readAddresses("example.org")).toEqual([
     ["2001:db8::1", 86_400],
@@ -101,5 +102,5 @@ test("a switch changes only the old address, also after one that ended half way"
     "example.net",
     "example.com",
   ]);
-  expect(await switchOn(cloudOn(bench))).toEqual({ switched: [], advice });
+  expect(await switchOn(cloudOn(bench))).toEqual({ switched: [], advice, left, stale: null });
 });

@@ -3,7 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { findTasks } from "#playbooks/nights/steps/prove-task.ts";
+import { checkAddressChange } from "#background/address-change/feature.ts";
 import type { Notice } from "#core/monitoring/notice.ts";
+import { findStanding } from "#core/monitoring/standing.ts";
 import { openSqlite } from "#store/sql/sqlite.ts";
 import { combine, cutPower, loseRegion, takeOver } from "#test/harness/alerts/role-faults.ts";
 import { faults } from "#test/harness/alerts/scenes.ts";
@@ -125,6 +127,22 @@ test("the incident lasts through a failover that fails once, and ends when visit
   finishMove(stage);
   expect(await stage.look(3)).toHaveLength(1);
   expect(await stage.listReplies("resolved")).toEqual([expect.stringContaining("✓ prod: the cluster works in us-sea")]);
+});
+
+test("the round that gives the all-clear of a move already knows that DNS points to the old address", async () => {
+  const { stage } = await inflict(loseRegion("stopped"));
+  combine(beginMove, switchGeneration)(stage);
+  await stage.look(3);
+  const change = { formerAddresses: ["203.0.113.7"], stale: ["shop.example.org"], unresolved: [] };
+  stage.features = [{ checkEveryRound: async () => checkAddressChange(cluster, change) }];
+  finishMove(stage);
+  await stage.look(1);
+  expect(findStanding(stage.round)?.text).toContain("shop.example.org still points to the old address 203.0.113.7");
+  expect(listOpen(await stage.look(2))).toEqual([["watch:prod dns stale", "/site status prod"]]);
+
+  change.stale = [];
+  expect(listOpen(await stage.look(1))).toEqual([]);
+  expect(await stage.listReplies("resolved")).toContainEqual(expect.stringContaining("✓ prod: DNS has left the old"));
 });
 
 test("a planned move raises nothing", async () => {

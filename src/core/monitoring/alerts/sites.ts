@@ -88,6 +88,16 @@ export const siteAlerts = {
     visitors: { but: "visitors do not get these mails" },
     traits: ["allowsUnattended"],
   },
+  "dns stale": {
+    key: "dns stale",
+    scope: "finding",
+    severity: "warning",
+    headline: "DNS points to the old address",
+    allClear: "DNS has left the old address",
+    visitors: { but: "visitors who get the old address do not reach it" },
+    repair: { command: "/site status {cluster}", label: "Show the sites" },
+    traits: ["independentOfRegion", "allowsUnattended"],
+  },
   load: {
     key: "load",
     scope: "finding",
