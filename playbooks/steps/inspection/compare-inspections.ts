@@ -11,6 +11,7 @@ import { isFine, summarizeFindings, Finding } from "#cluster/observation/finding
 import { findDifferences } from "#cluster/database/checks/tables/comparison-report.ts";
 import { loadComparison } from "#cluster/database/checks/tables/comparison.ts";
 import { loadCurrentStates } from "../load-cluster.ts";
+import { compareFindings } from "./compare-findings.ts";
 import { readFirewalls, checkFirewalls } from "./read-firewalls.ts";
 import { replicationReport } from "./replication-report.ts";
 
@@ -74,8 +75,8 @@ export async function inspectAfter(
     const { snapshot, changes } = await takeSnapshot(context, await loadCurrentStates(context, cluster));
     const hunks = before === null ? [] : cluster.nodes.flatMap((node) => compareRules(cluster, node, before, snapshot));
     const lines = [
-      ...compareVerdicts("Firewall", before?.firewall, snapshot.firewall),
-      ...compareVerdicts("Replication", before?.replication, snapshot.replication),
+      ...compareFindings("Firewall", before?.firewall, snapshot.firewall),
+      ...compareFindings("Replication", before?.replication, snapshot.replication),
     ];
     const diff = [...formatHunks(hunks), ...(before === null ? [] : changes)];
     const subjects = { "the firewall": snapshot.firewall, replication: snapshot.replication };
@@ -108,24 +109,6 @@ async function takeSnapshot(
 
 const formatSnapshot = ({ firewall, replication }: InspectionSnapshot): string =>
   `Firewall: ${summarizeFindings(firewall)}. Replication: ${summarizeFindings(replication)}.`;
-
-const listProblems = (findings: readonly Finding[]): string => summarizeFindings(findings).replace(/^\w+: /, "");
-
-/**
- * Returns a line about the subject `what` if it had a problem before the run, or has one now. A healthy state gets no
- * line, because the run's verdict and the step already report it.
- */
-function compareVerdicts(what: string, before: readonly Finding[] | undefined, after: readonly Finding[]): string[] {
-  if (before === undefined) return isFine(after) ? [] : [`${what}: ${summarizeFindings(after)}.`];
-  if (isFine(before) && isFine(after)) return [];
-  const then = listProblems(before);
-  const now = listProblems(after);
-  if (then === now) return [`${what} has the same problem as before: ${now}.`];
-  if (isFine(after)) return [`${what} is in order again. Before this run: ${then}.`];
-  return [
-    `${what} has a problem: ${now}. ${isFine(before) ? "It was in order before this run." : `Before this run: ${then}.`}`,
-  ];
-}
 
 function compareRules(cluster: Cluster, node: Node, before: InspectionSnapshot, after: InspectionSnapshot): DiffHunk[] {
   const old = before.rules[node.name];

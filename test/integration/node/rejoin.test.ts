@@ -57,6 +57,7 @@ describe("/node rejoin", () => {
     const { result } = await harness.type("/node rejoin demo db2");
     expect(result.diff).toContainEqual(expect.stringMatching(/^\s+db1\s+db2$/));
     expect(result.text).toMatch(/^Replication is in order again\. Before this run: db/m);
+    expect(result.text).not.toMatch(/firewall/i);
   });
 
   it("boots a database that missed writes, and waits until it has caught up", async () => {
