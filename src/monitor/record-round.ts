@@ -1,11 +1,11 @@
-import { activeAlerts, type AlertStates, type AlertTransition } from "#cluster/health/alerts/alert-state.ts";
+import { activeAlerts, type AlertStates } from "#cluster/health/alerts/alert-state.ts";
 import { metricSamples, sampleMonitoringBreak, stateSamples } from "#cluster/health/alerts/metrics.ts";
 import { describeTopology } from "#cluster/health/consistency/drawing.ts";
 import { listObservedProblems } from "#cluster/health/consistency/problems.ts";
 import { clusterConsistency } from "#cluster/health/consistency/rows.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
 import type { CheckStates } from "#cluster/observation/periodic-check.ts";
-import { hasTrait, identifyAlert } from "#core/monitoring/alert-kinds.ts";
+import { findDefinition, hasTrait, identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { MetricSample } from "#core/monitoring/metric-history.ts";
 import type { ActiveAlert, CheckRoundRecord, ClusterSnapshot } from "#core/monitoring/monitoring.ts";
 import type { Json } from "#core/util/json.ts";
@@ -75,7 +75,7 @@ function toNextState(round: ReportedRound, outage: string | null): MonitorState 
     hintedAt: round.hintedAt,
     generation: before.generation,
     regionOutage: region.outage,
-    schedules: hastenDiskCheck(round.periodic.schedules, round.transitions),
+    schedules: hastenChecks(round),
     explained: round.run !== undefined,
     siteHealth: round.visitors.health,
     lastRunEnd: round.lastRunEnd,
@@ -106,11 +106,20 @@ function createSnapshot(observation: ClusterObservation, now: number): ClusterSn
   return { at: now, problems: listObservedProblems(observation, rows), drawing };
 }
 
-/** A full disk is behind many failures, so it is looked for as soon as one begins, or its node is back. */
-function hastenDiskCheck(schedules: CheckStates, transitions: readonly AlertTransition[]): CheckStates {
-  const { disks } = schedules;
-  if (disks === undefined || !transitions.some(({ alert }) => hasTrait(alert, "signOfFullDisk"))) return schedules;
-  return { ...schedules, disks: { ...disks, at: 0 } };
+/**
+ * Makes periodic checks due whose results this round has outdated. A full disk is behind many failures, so it is looked for as soon as
+ * one begins or ends. A node that is back may have restarted, which can end any of its alerts.
+ */
+function hastenChecks({ periodic, transitions, memory, before, silent }: ReportedRound): CheckStates {
+  const returned = before.silent.filter((node) => !silent.includes(node));
+  const doubted = activeAlerts(memory).filter(({ alert }) => alert.node !== undefined && returned.includes(alert.node));
+  const due = [
+    ...(transitions.some(({ alert }) => hasTrait(alert, "signOfFullDisk")) ? ["disks"] : []),
+    ...doubted.map(({ alert }) => findDefinition(alert).foundBy),
+  ];
+  return Object.fromEntries(
+    Object.entries(periodic.schedules).map(([name, state]) => [name, due.includes(name) ? { ...state, at: 0 } : state]),
+  );
 }
 
 const roundTripTimes = (replies: readonly NodeAnswer[]): ReadonlyMap<string, number> =>
