@@ -76,7 +76,3 @@ export async function signOut(): Promise<void> {
   await fetchJson("/api/sign-out", {}).catch(() => undefined);
   location.replace("/");
 }
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
-export const submit = (text: string, stays = false): Promise<boolean> => submitLine(getForm("check"), text, { stays });

@@ -36,3 +36,9 @@ export function describeAge({ observedAt, isStale }: Health): string {
   if (observedAt === null) return "";
   return `${isStale ? "last checked" : "checked"} ${formatAgo(now() - observedAt)}`;
 }
+
+const ranks: Readonly<Record<HealthLevel, number>> = { critical: 0, warning: 1, unknown: 2, healthy: 3 };
+
+/** Sites or clusters with the worst health first, and otherwise in their order. */
+export const sortByHealth = <T extends { readonly health: Health }>(items: readonly T[]): T[] =>
+  items.toSorted((a, b) => ranks[a.health.level] - ranks[b.health.level]);

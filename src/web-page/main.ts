@@ -6,10 +6,12 @@ import { draftLink, settleDrafts } from "./drafts.ts";
 import { moveFocus } from "./form.ts";
 import { connectStream, type ConnectionState } from "./event-stream.ts";
 import { requestRender, setRenderer, model, now } from "./model.ts";
+import { hideOverflow } from "./overflow.ts";
 import { overview, runPage } from "./overview.ts";
 import { signedOutPage, signInPage, watchLinks } from "./sign-in.ts";
 import { followSite, sitePage } from "./site.ts";
 import { formatClockTime } from "./time.ts";
+import { wallPage } from "./wall.ts";
 
 const path = location.pathname;
 /** Whether the title of the run has received the focus, which happens once. */
@@ -73,10 +75,11 @@ function content(): TemplateResult | typeof nothing {
   const { state } = model;
   if (path === "/audit") return auditPage();
   if (state === null) return nothing;
+  if (isWall) return wallPage(state);
   if (siteRef !== null && state.sitePage !== null) return sitePage(state.sitePage, siteRef);
   return runId === null
-    ? html`<h1 class="unseen">${isWall ? "Wall" : "Overview"}</h1>
-        ${overview(state, isWall)}`
+    ? html`<h1 class="unseen">Overview</h1>
+        ${overview(state)}`
     : html`${draftLink(runId, state.run)} ${runPage(state, runId)}`;
 }
 
@@ -96,6 +99,7 @@ setRenderer(() => {
   hasFocusedTitle ||= heading !== null;
   heading?.focus();
   moveFocus();
+  if (isWall) hideOverflow();
 });
 document.documentElement.classList.toggle("wall", isWall);
 if (path === "/sign-in") watchLinks();

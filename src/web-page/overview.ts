@@ -9,28 +9,26 @@ import { formatAgo, formatElapsed } from "./time.ts";
 import { renderText } from "./text.ts";
 import type { Text } from "../core/util/text.ts";
 
-/** Clusters, runs, notices and locks. The wall has no controls, and shows notices beside the clusters. */
-export function overview(state: PageState, isWall: boolean): TemplateResult {
+/** Clusters, runs, notices and locks. */
+export function overview(state: PageState): TemplateResult {
   const waiting = state.runs.filter(({ card }) => card.question !== null);
   const active = state.runs.filter(({ card }) => card.question === null);
   const urgent = html`
-    ${section("Waiting for approval", waiting, (run) => waitingRun(run, isWall))}
-    ${section("Notices", state.notices, (notice) => noticeView(notice, isWall))}
+    ${section("Waiting for approval", waiting, waitingRun)} ${section("Notices", state.notices, noticeView)}
     ${state.locks.length === 0 ? nothing : lockList(state.locks)}
   `;
-  const toClusterView = (cluster: ClusterSummary) => clusterView(cluster, state, isWall);
+  const toClusterView = (cluster: ClusterSummary) => clusterView(cluster, state, false);
   const isOnlyForSites = state.clusters.length === 0 && state.sites.length > 0;
   const clusters = html`<div>
     ${section("Clusters", state.clusters, toClusterView, "There are no clusters that you may see.")}
   </div>`;
   return html`
-    ${isWall ? nothing : urgent} ${sitesView(state.sites, isWall)}
+    ${urgent} ${sitesView(state.sites, false)}
     <div class=${isOnlyForSites ? "" : "sides"}>
       ${isOnlyForSites ? nothing : clusters}
       <div>
-        ${isWall ? urgent : nothing}
-        ${section("Active runs", active, (run) => activeRun(run, isWall), "No runs are active.")}
-        ${isWall ? nothing : finishedRuns(state.ended, "Finished runs")}
+        ${section("Active runs", active, activeRun, "No runs are active.")}
+        ${finishedRuns(state.ended, "Finished runs")}
       </div>
     </div>
   `;
@@ -41,8 +39,7 @@ export function openRuns(runs: readonly RunSummary[]): TemplateResult {
   const { waiting = [], active = [] } = Object.groupBy(runs, ({ card }) =>
     card.question === null ? "active" : "waiting",
   );
-  return html`${section("Waiting for approval", waiting, (run) => waitingRun(run, false))}
-  ${section("Active runs", active, (run) => activeRun(run, false))}`;
+  return html`${section("Waiting for approval", waiting, waitingRun)} ${section("Active runs", active, activeRun)}`;
 }
 
 /** A list with a title. Without items it shows `emptyText`, or nothing. */
@@ -72,33 +69,28 @@ const lockList = (locks: readonly Text[]): TemplateResult =>
     </ul>
   </section>`;
 
-const runTitle = ({ id, card }: RunSummary, isWall = false): TemplateResult =>
-  isWall ? html`${card.title}` : html`<a href="/runs/${id}">${card.title}</a>`;
+const runTitle = ({ id, card }: RunSummary): TemplateResult => html`<a href="/runs/${id}">${card.title}</a>`;
 
-function waitingRun(run: RunSummary, isWall: boolean): TemplateResult {
+function waitingRun(run: RunSummary): TemplateResult {
   return html`<article class="card asking">
-    <h3>${stateMark(run.card.state, run.card.question !== null)} ${runTitle(run, isWall)}</h3>
+    <h3>${stateMark(run.card.state, run.card.question !== null)} ${runTitle(run)}</h3>
     <p class="who">requested by ${run.actor}</p>
-    ${
-      isWall
-        ? html`<p class="question">${renderText(run.card.question?.text ?? "")}</p>`
-        : cardView({ ...run.card, checklist: [] }, run.id)
-    }
+    ${cardView({ ...run.card, checklist: [] }, run.id)}
   </article>`;
 }
 
-function noticeView({ id, card }: NoticeSummary, isWall: boolean): TemplateResult {
+function noticeView({ id, card }: NoticeSummary): TemplateResult {
   return html`<article class="card ${card.state}">
     <h3>${stateMark(card.state, card.question !== null)} ${card.title}</h3>
-    ${cardView(isWall ? { ...card, facts: [] } : card, isWall ? null : id)}
+    ${cardView(card, id)}
   </article>`;
 }
 
-function activeRun(run: RunSummary, isWall: boolean): TemplateResult {
+function activeRun(run: RunSummary): TemplateResult {
   const { card, actor, done } = run;
   const elapsed = card.startedAt === null ? "" : `, ${formatElapsed(now() - card.startedAt)}`;
   return html`<article class="card ${card.state}">
-    <h3>${stateMark(card.state, card.question !== null)} ${runTitle(run, isWall)}</h3>
+    <h3>${stateMark(card.state, card.question !== null)} ${runTitle(run)}</h3>
     <p class="who">by ${actor}${elapsed}${done === 0 ? "" : `, ${done} steps done`}</p>
     ${card.verdict === "" ? nothing : html`<p>${renderText(card.verdict)}</p>`}
     <ol class="steps" aria-label="Current steps">

@@ -1,7 +1,7 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { ListedSite } from "../core/command/site-actions.ts";
 import { stateMark, tableFrame } from "./card-view.ts";
-import { healthMark } from "./health-view.ts";
+import { healthMark, sortByHealth } from "./health-view.ts";
 import { now } from "./model.ts";
 import { formatAgo } from "./time.ts";
 
@@ -38,12 +38,6 @@ function siteRow(listed: ListedSite, isWall: boolean, isOneCluster: boolean): Te
     <td>${health.observedAt === null ? "–" : formatAgo(now() - health.observedAt)}</td>
   </tr>`;
 }
-
-const ranks = { critical: 0, warning: 1, unknown: 2, healthy: 3 } as const;
-
-/** The sites with the worst health first, and otherwise in their order. */
-export const sortByHealth = (sites: readonly ListedSite[]): ListedSite[] =>
-  sites.toSorted((a, b) => ranks[a.health.level] - ranks[b.health.level]);
 
 /** All sites, as monitoring saw them last. */
 export function sitesView(sites: readonly ListedSite[], isWall: boolean): TemplateResult | typeof nothing {

@@ -305,6 +305,10 @@ test("the details are for whoever may use the command with these options, also i
   expect(await listSeen(webCaller("shay"))).toEqual(["logs", "push"]);
   expect(await listSeen(agentCaller("operating"))).toEqual(["logs", "push"]);
   expect(JSON.stringify(await api.submit("/audit export", consoleCaller("alice")))).not.toContain("withheld");
+  const search = async (caller: Caller) => JSON.stringify(await api.searchAudit({ kind: "run.finished" }, caller));
+  expect(await search(webCaller("alice"))).toContain(canary);
+  expect(await search(webCaller("vera"))).toContain("withheld");
+  expect(await search(webCaller("vera"))).not.toContain(canary);
 
   accessConfig = AccessConfig.parse({ ...team, people: team.people.with(1, person("olga", "U2", "viewer")) });
   expect(await listSeen(slack("U2"))).toEqual([]);

@@ -1,5 +1,6 @@
 // @module-tag full
 import { expect, onTestFinished, test } from "vitest";
+import { webCaller } from "#core/command/caller.ts";
 import { browserPath } from "#test/harness/chat/screenshots.ts";
 import { openWebHarness } from "#test/harness/web/harness.ts";
 import { openBrowsing } from "#test/harness/web/walkthrough.ts";
@@ -32,6 +33,10 @@ test.skipIf(browserPath === undefined)(
     expect(await page.evaluate(listBoldClasses)).toEqual(["verdict"]);
     await approve.click();
     await page.locator("h1 .mark.done").waitFor({ timeout: 120_000 });
+    const parts = await page.evaluate(
+      '[...document.querySelectorAll("article > :is(pre, dl, ol, picture)")].map((part) => part.localName)',
+    );
+    expect(parts, "the result, the facts, the steps and their timeline").toEqual(["pre", "dl", "ol", "picture"]);
 
     const status = page.getByRole("region", { name: "Status", exact: true });
     await page.goto(`${harness.url}/sites/demo/shop`);
@@ -39,6 +44,11 @@ test.skipIf(browserPath === undefined)(
     await page.getByLabel("New or changed settings").waitFor();
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(viewport.width);
     expect(browsing.complaints).toEqual([]);
+    const { runs, ended } = await harness.bot.api.getOverview(webCaller("alice"));
+    expect(
+      [...runs, ...ended].map(({ playbook }) => playbook),
+      "a visit starts no run",
+    ).toEqual(["build"]);
 
     await page.goto(`${harness.url}/sites/demo/missing`);
     expect(await status.getByRole("alert").textContent()).toContain("missing");
