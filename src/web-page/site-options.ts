@@ -57,5 +57,7 @@ function group(title: string, fields: readonly SiteField[] = []): TemplateResult
 function optionView({ name, label, help, isList, choices, example, value }: SiteField): TemplateResult {
   const lines = (optionsForm.typed[name]?.text ?? value).split("\n").length;
   const rows = isList ? Math.min(8, lines + 1) : 1;
-  return fieldView(optionsForm, { name, label, hint: help, choices, rows, placeholder: example, original: value });
+  // A noun such as “Commands” is too vague for a screen reader's list of fields, so the help is part of the label.
+  const fullLabel = html`${label} <small>${help}</small>`;
+  return fieldView(optionsForm, { name, label: fullLabel, choices, rows, placeholder: example, original: value });
 }
