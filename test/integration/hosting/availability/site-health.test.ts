@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { freshDir, never } from "#test/harness/engine.ts";
 import { aSite } from "#test/harness/fixtures/cluster.ts";
 import { parseAlertKey, findScope } from "#core/monitoring/alert-kinds.ts";
+import { toPlain } from "#core/util/text.ts";
 import { checkSiteHealth } from "#features/hosting/availability/checks/site-alerts.ts";
 import type { WatchedNodes } from "#test/harness/bot/monitored-nodes.ts";
 import type { NodeLoad } from "#cluster/machine/ops/facts/load.ts";
@@ -71,7 +72,7 @@ test("an alert about errors names the page and the last change", async () => {
   await look(2);
   expect(listOpen()).toEqual(["site shop errors"]);
   const { alerts } = await checkSiteHealth(services, name, rounds.at(-1)?.siteHealth ?? null);
-  expect(alerts).toMatchObject([
+  expect(toPlain(alerts)).toMatchObject([
     { text: expect.stringContaining("/pay.php"), facts: [["last change", expect.stringContaining("failover")]] },
   ]);
 });
