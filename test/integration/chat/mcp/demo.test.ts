@@ -30,7 +30,7 @@ test("in the demo, an agent finds a stopped replication and proposes its repair,
 
   await using agent = await connectAgent(Access.parse((await type(`/access token ${agentName}`)).data));
   expect(await agent.call("find_commands")).toMatchObject({
-    clusters: [{ name: "prod", sites: ["shop"] }],
+    clusters: [{ name: "prod", sites: ["shop"], health: { level: expect.not.stringMatching("healthy") } }],
     read: expect.arrayContaining([expect.stringMatching(/^\/inspect replication /)]),
     propose: expect.arrayContaining([expect.stringMatching(/^\/repair standby /)]),
   });
