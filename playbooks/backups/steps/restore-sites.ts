@@ -293,7 +293,7 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
     returnedRecords,
     domains.switched.length > 0 &&
       `Nonet has switched ${nameSome(domains.switched)} at Linode. Visitors may get the old address until the TTL has passed.`,
-    domains.advice,
+    domains.advice || `The public address is ${cluster.floating.lb.address}. You need not change any DNS record.`,
   );
   const doubts = joinSentences(...problems, describeDomainsLeft(domains));
   return {
