@@ -40,8 +40,8 @@ export interface Channel {
   hasMentioned(message: Message): boolean;
   /** Fills in the form too, if the button opens one. */
   press(person: Person, message: Message, button: Button): Promise<void>;
-  /** Gives a command without options, as alice. */
-  type(command: string): Promise<void>;
+  /** Gives a command as alice. Its options are in the order in which they are typed. */
+  type(command: string, options?: Readonly<Record<string, string>>): Promise<void>;
   /** Calls it after each change, as long as the stand-in runs. */
   watch(listener: () => void): void;
   /** Resolves with `true` once it is so, and with `false` after so many seconds. */

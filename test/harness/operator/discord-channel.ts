@@ -60,8 +60,8 @@ export function viewDiscordChannel(discord: FakeDiscord): Channel {
       await waitFor(3, () => click.ack !== null);
       if (click.modal !== null) person.submits(click, fillForm(listParts(click.modal).map((part) => part.custom_id)));
     },
-    async type(command) {
-      const typed = discord.as(ids.alice).in(ids.ops).types(command.slice(1));
+    async type(command, options = {}) {
+      const typed = discord.as(ids.alice).in(ids.ops).types(command.slice(1), options);
       await waitFor(3, () => typed.ack !== null);
     },
   };

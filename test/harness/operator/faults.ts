@@ -17,7 +17,7 @@ interface FaultKind {
   readonly targets: readonly string[];
   /** The periodic check that finds it; without one, every round does. */
   readonly check?: string;
-  /** Played only when it is named: it leaves no node for a second fault. */
+  /** Played only when it is named. */
   readonly isNeverDrawn?: true;
   /** Whether its repair needs backups. */
   readonly needsBackups?: true;
@@ -65,12 +65,26 @@ export const nodeFaults = {
   },
 } satisfies Record<string, NodeFault>;
 
-export type FaultName = keyof typeof nodeFaults | "power" | "lose-region";
+/** What happens without a command. */
+export type InflictedFault = keyof typeof nodeFaults | "power" | "lose-region";
+export type FaultName = InflictedFault | "drain";
+
+/** A fault that has fallen on a node, or on the region. */
+export interface StruckFault {
+  readonly fault: FaultName;
+  readonly node: string;
+}
+
+/** `power db1`, as the real state lists it. */
+export const formatFault = ({ fault, node }: StruckFault): string => `${fault} ${node}`;
 
 export const faultKinds: Readonly<Record<FaultName, FaultKind>> = {
   power: { targets: [...ofPairs, "active-db", "active-db", "db", "db", "lb", "nfs", "web", "web1", "web2", "admin1"] },
   ...nodeFaults,
+  // It leaves no node for a second fault.
   "lose-region": { targets: ["region"], isNeverDrawn: true, needsBackups: true },
+  // Somebody gives `/node drain`. That raises no alert, but the node does not take over.
+  drain: { targets: pairRoles.map((role) => `standby-${role}`), isNeverDrawn: true },
 };
 
 export const findRole = (target: string): string => target.replaceAll(/^\w+-|\d+$/g, "");

@@ -1,10 +1,13 @@
 import { setTimeout } from "node:timers/promises";
+import { checkHeadline, checkRepairButtons, checkTakeovers, isAlertCard } from "./card-checks.ts";
 import { isBadNews, namesNode, type Channel, type Message } from "./channel.ts";
 import { checkLastMessage, checkLeftButtons, type Violation } from "./checks.ts";
-import type { Blow } from "./draw.ts";
-import { faultKinds } from "./faults.ts";
+import type { InflictedFault } from "./faults.ts";
 import { listOffers } from "./player.ts";
+import { checkScreen } from "./screen-checks.ts";
+import type { Screen } from "./screens.ts";
 import type { World } from "./simulated-world.ts";
+import { createStruckFaults, hasLookedFor } from "./struck-faults.ts";
 import type { Transcript } from "./transcript.ts";
 
 /** In rounds of monitoring. */
@@ -23,15 +26,28 @@ const deliverySeconds = 3;
 /** For the mention below it: Discord takes five messages or edits of a channel in five seconds. */
 const mentionSeconds = 10;
 
-/** Breaks the cluster, and compares the channel with the real state. */
-export function createJudge(world: World, channel: Channel, transcript: Transcript) {
+/** Breaks the cluster, and compares the channel, the web console and `/cluster status` with the real state. */
+export function createJudge(
+  world: World,
+  channel: Channel,
+  readScreens: () => Promise<Screen[]>,
+  transcript: Transcript,
+) {
   const violations: Violation[] = [];
   const reports: Promise<void>[] = [];
-  const struck: { readonly at: number; readonly nodes: readonly string[] }[] = [];
+  const comparisons: Promise<void>[] = [];
+  const struck = createStruckFaults();
   const repairs = new Set<string>();
+  const seen = new Set<string>();
   channel.watch(() => {
-    for (const { button } of channel.read().filter(isBadNews).flatMap(listOffers)) repairs.add(button.label);
+    const messages = channel.read();
+    for (const { button } of messages.filter(isBadNews).flatMap(listOffers)) repairs.add(button.label);
+    for (const message of messages.filter(({ id }) => !seen.has(id))) {
+      seen.add(message.id);
+      if (isAlertCard(message)) record(...checkHeadline(message, struck.takeNews(message)));
+    }
   });
+  world.onRound(async (round) => struck.noteRound(round, await world.readTruth()));
 
   function record(...found: readonly Violation[]): void {
     for (const violation of found) {
@@ -41,15 +57,32 @@ export function createJudge(world: World, channel: Channel, transcript: Transcri
     }
   }
 
+  /**
+   * Reads the screens while the play goes on, because waiting for them would move all later faults. Returns no violations if the
+   * cluster has changed meanwhile.
+   */
+  async function compareScreens(): Promise<Violation[]> {
+    const countEvents = () => world.countChanges() + struck.count();
+    const [events, truth] = [countEvents(), await world.readTruth()];
+    const noticeable = struck.listNoticeable(truth);
+    const screens = await readScreens();
+    return countEvents() === events ? screens.flatMap((screen) => checkScreen(screen, truth, noticeable)) : [];
+  }
+
+  function recordLater(comparison: Promise<Violation[]>): void {
+    const recorded = comparison.then((found) => record(...found));
+    // Its failure is thrown by `waitForScreens`.
+    recorded.catch(() => undefined);
+    comparisons.push(recorded);
+  }
+
   /** Waits until a fault is reported, or that is overdue, or it was repaired before. */
-  async function expectReport({ fault }: Blow, nodes: readonly string[], at: number): Promise<void> {
+  async function expectReport(fault: InflictedFault, nodes: readonly string[], at: number): Promise<void> {
     const earlier = new Set(channel.read().map(({ id }) => id));
-    const { check } = faultKinds[fault];
-    const listTogether = () => struck.filter((one) => Math.abs(one.at - at) < 1000).flatMap((one) => one.nodes);
     const isReport = (message: Message) =>
       !earlier.has(message.id) &&
       (isBadNews(message) || message.sign === "none") &&
-      listTogether().some((node) => namesNode(message, node));
+      struck.listNodesAround(at).some((node) => namesNode(message, node));
     let report: Message | undefined;
     // It may be an all-clear by the next round.
     channel.watch(() => (report ??= channel.read().find(isReport)));
@@ -58,9 +91,7 @@ export function createJudge(world: World, channel: Channel, transcript: Transcri
       const { wrong } = await world.readTruth();
       if (report !== undefined) break;
       if (!nodes.some((node) => wrong.includes(`${fault} ${node}`))) return;
-      const began = round.at - round.tookMs;
-      const hasLooked = check === undefined || round.schedules.some((one) => one.name === check && one.at >= began);
-      if (began >= at && hasLooked && round.explainedBy === null) counted += 1;
+      if (hasLookedFor(fault, at, round)) counted += 1;
     }
     await channel.waitFor(deliverySeconds, () => report !== undefined);
     const [found, detail] = [report, `${fault} ${nodes.join(", ")}`];
@@ -71,11 +102,13 @@ export function createJudge(world: World, channel: Channel, transcript: Transcri
       record({ code: "no_mention", detail });
   }
 
-  async function waitUntilQuiet(): Promise<void> {
+  /** @param duringLastPause called after each round that ends the wait unless it brings news */
+  async function waitUntilQuiet(duringLastPause?: () => void): Promise<void> {
     await Promise.all(reports);
     for (let [calm, all] = [0, 0]; calm < limits.quiet && all < limits.longestReport; all += 1) {
       const before = transcript.getChangedAt();
       await world.waitForRound();
+      if (calm === limits.quiet - 1) duringLastPause?.();
       await setTimeout(deliverySeconds * 1000);
       calm = transcript.getChangedAt() === before ? calm + 1 : 0;
     }
@@ -84,21 +117,32 @@ export function createJudge(world: World, channel: Channel, transcript: Transcri
   return {
     violations,
     record,
-    countFaults: () => struck.length,
-    async strike(blow: Blow): Promise<void> {
-      const nodes = await world.inflict(blow.fault, blow.target);
-      transcript.note(`FAULT ${blow.fault} ${nodes.join(", ") || `finds nothing to break on ${blow.target}`}`);
+    countFaults: struck.count,
+    async strike(fault: InflictedFault, target: string): Promise<void> {
+      const nodes = await world.inflict(fault, target);
+      transcript.note(`FAULT ${fault} ${nodes.join(", ") || `finds nothing to break on ${target}`}`);
       if (nodes.length === 0) return;
-      struck.push({ at: Date.now(), nodes });
-      reports.push(expectReport(blow, nodes, Date.now()));
+      struck.add(fault, nodes, Date.now());
+      reports.push(expectReport(fault, nodes, Date.now()));
     },
-    /** Judges the last message of a broken cluster, once the channel is quiet. */
+    /** Judges the channel and the screens of a broken cluster, once the channel is quiet. */
     async judgeBroken(): Promise<void> {
-      await waitUntilQuiet();
-      const truth = await world.readTruth();
-      if (truth.wrong.length > 0) record(...checkLastMessage(channel.read().at(-1), truth));
+      let screens: Promise<Violation[]> | undefined;
+      await waitUntilQuiet(() => {
+        screens = compareScreens();
+        // If this round brings news, the comparison came too early, and only its failure counts.
+        recordLater(screens.then(() => []));
+      });
+      const [messages, truth] = [channel.read(), await world.readTruth()];
+      if (truth.wrong.length === 0) return;
+      record(
+        ...checkLastMessage(messages.at(-1), truth),
+        ...checkRepairButtons(messages, truth, struck.listNoticeable(truth)),
+        ...checkTakeovers(messages, truth),
+      );
+      if (screens !== undefined) recordLater(screens);
     },
-    /** Waits for the all-clear of a healthy cluster, and judges the channel if that does not come. */
+    /** Waits for the all-clear of a healthy cluster, judges the channel if that does not come, and judges the screens. */
     async judgeHealthy(): Promise<void> {
       const truth = await world.readTruth();
       const check = () => [
@@ -113,7 +157,10 @@ export function createJudge(world: World, channel: Channel, transcript: Transcri
         await channel.waitFor(deliverySeconds, isClear);
       }
       record(...check());
+      if (isClear()) recordLater(compareScreens());
     },
-    waitUntilQuiet,
+    waitUntilQuiet: () => waitUntilQuiet(),
+    /** Waits until all screens that are being read have been judged. */
+    waitForScreens: async () => void (await Promise.all(comparisons)),
   };
 }

@@ -4,6 +4,7 @@ import type { Violation } from "./checks.ts";
 import { chooseCommand, type Blow } from "./draw.ts";
 import { createJudge } from "./judge.ts";
 import { createPlayer, listOffers, type Offer } from "./player.ts";
+import type { Screen } from "./screens.ts";
 import type { World } from "./simulated-world.ts";
 import { recordTranscript } from "./transcript.ts";
 
@@ -24,14 +25,25 @@ export interface Outcome {
 export async function playBlows(
   world: World,
   channel: Channel,
+  readScreens: () => Promise<Screen[]>,
   blows: readonly Blow[],
   beforeFirstPress?: (offer: Offer | undefined) => Promise<void>,
 ): Promise<Outcome> {
   const transcript = recordTranscript(channel);
-  const judge = createJudge(world, channel, transcript);
+  const judge = createJudge(world, channel, readScreens, transcript);
   const player = createPlayer(channel, transcript.note);
   const presses: string[] = [];
   const isHealthy = async () => (await world.readTruth()).wrong.length === 0;
+
+  async function inflict({ fault, target }: Blow): Promise<void> {
+    if (fault !== "drain") return judge.strike(fault, target);
+    for (const node of await world.findNodes(target)) {
+      transcript.note(`alice drains ${node}`);
+      await channel.type("/node drain", { cluster: "demo", node, reason: "maintenance" });
+      await channel.waitFor(60, () => player.findQuestion() !== undefined);
+      await player.finishRuns();
+    }
+  }
 
   /** The player's next button; none where the way ends, or goes in a circle. */
   async function findWayOut(): Promise<Offer | undefined> {
@@ -84,9 +96,9 @@ export async function playBlows(
     const strike = async () => {
       hasStruck = true;
       if (blow.moment === "run") await player.approve();
-      else await judge.strike(blow);
+      else await inflict(blow);
       await setTimeout(blow.seconds * 1000);
-      if (blow.moment === "run") await judge.strike(blow);
+      if (blow.moment === "run") await inflict(blow);
     };
     while (!hasStruck && !(await isHealthy())) {
       const offer = await findWayOut();
@@ -109,7 +121,7 @@ export async function playBlows(
     if ((moment === "repaired" || moment === "all-clear") && !(await repair())) return false;
     if (moment === "all-clear") await judge.judgeHealthy();
     if (seconds > 0) await setTimeout(seconds * 1000);
-    await judge.strike(blow);
+    await inflict(blow);
     return true;
   }
 
@@ -131,5 +143,6 @@ export async function playBlows(
     await resumeBuild();
     await judge.judgeHealthy();
   }
+  await judge.waitForScreens();
   return { violations: judge.violations, transcript: transcript.lines };
 }

@@ -1,5 +1,6 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { socketPath } from "#config/state-dir.ts";
 import { startStorage } from "#packages/lab/src/storage.ts";
 import { openClosedSites } from "../bot/open-sites.ts";
 import { usualSites } from "../lab/in-use/sites.ts";
@@ -13,6 +14,7 @@ import { faultKinds } from "./faults.ts";
 import { playBlows, type Outcome } from "./play-blows.ts";
 import type { Offer } from "./player.ts";
 import { savePicture, type PictureName } from "./save-picture.ts";
+import { readScreens } from "./screens.ts";
 import { createWorld } from "./simulated-world.ts";
 
 const cluster = { sites: usualSites.slice(0, 1) };
@@ -59,7 +61,14 @@ export async function openSimulatedStage(chatName: ChatName, release?: string) {
     const site = stack.adopt(copySite(built), removeSite);
     const world = createWorld(site.machines);
     const chat = stack.adopt(await openChat(chatName, site.folder), ({ close }) => close());
-    const options = { isWatched: true, watch, roundTripMs, variables: chat.variables, wrap: world.wrap };
+    const options = {
+      isWatched: true,
+      watch,
+      hasWebConsole: true,
+      roundTripMs,
+      variables: chat.variables,
+      wrap: world.wrap,
+    };
     const needsBackups = blows.some(({ fault }) => faultKinds[fault].needsBackups === true);
     // The object storage cannot be copied with the site, so backups begin here.
     const backups = needsBackups && { storage: await startStorage(0) };
@@ -71,7 +80,8 @@ export async function openSimulatedStage(chatName: ChatName, release?: string) {
     }
     await world.waitForRound();
     const save = picture && (async (offer?: Offer) => savePicture(picture, chat, await world.readTruth(), offer));
-    return await playBlows(world, chat.channel, blows, save);
+    const socket = socketPath(join(site.folder, "store"));
+    return await playBlows(world, chat.channel, () => readScreens(socket), blows, save);
   }
 
   return { play, close: () => rm(folder, { recursive: true }) };

@@ -2,12 +2,13 @@ import { storeSampleBackups } from "#packages/demo/src/sample-backups.ts";
 import { cutOffRegion, findSimulatedCluster, type SimulatedMachines } from "#packages/demo/src/simulated-access.ts";
 import type { NodeAccess } from "#bot/bot.ts";
 import type { Cloud } from "#core/cluster/cloud.ts";
-import { isInService, type Node } from "#core/cluster/cluster.ts";
+import { isInService, pairRoles, type Node } from "#core/cluster/cluster.ts";
 import { systemClock } from "#engine/clock.ts";
+import { activeNodeOf } from "#sim/cluster-state.ts";
 import { placeRoles, undoByBoot } from "#sim/faults.ts";
 import { requestPages } from "#sim/requests.ts";
 import type { State } from "#store/state.ts";
-import { findRole, findTargets, nodeFaults, type FaultName } from "./faults.ts";
+import { findRole, findTargets, nodeFaults, type InflictedFault } from "./faults.ts";
 import { followRounds, type Rounds } from "./rounds.ts";
 
 /** The real state, found out without asking the bot. */
@@ -15,6 +16,8 @@ export interface Truth {
   readonly isServed: boolean;
   /** The nodes without power, or the region that is lost. */
   readonly off: readonly string[];
+  /** For each pair, the node that has its role, or had it last. */
+  readonly active: readonly string[];
   /** All that is wrong, such as `power db1`; empty when the cluster is healthy. */
   readonly wrong: readonly string[];
 }
@@ -71,7 +74,7 @@ export function createWorld(machines: SimulatedMachines) {
     };
 
   /** Returns the region that it has struck, or the nodes: none that is off, or has this fault already. */
-  async function inflict(fault: FaultName, target: string): Promise<string[]> {
+  async function inflict(fault: InflictedFault, target: string): Promise<string[]> {
     const simulated = await findCluster();
     if (fault === "lose-region") {
       await storeSampleBackups(getBot().cloud, await getBot().state.vault.backups.read("demo"));
@@ -93,8 +96,9 @@ export function createWorld(machines: SimulatedMachines) {
     const pages = requestPages(simulated, "192.0.2.1", { url: `https://${floating.lb.address}/`, times: 2 });
     const isServed = pages.every(({ status }) => status === 200);
     const region = simulated.cluster.blueprint.regions.cluster;
+    const active = pairRoles.flatMap((role) => activeNodeOf(simulated, role) ?? []);
     if (nodes.some(({ linodeId }) => machines.cutOff.has(linodeId)))
-      return { isServed, off: [region], wrong: [`lose-region ${region}`] };
+      return { isServed, active, off: [region], wrong: [`lose-region ${region}`] };
     const known = Object.entries(nodeFaults);
     const listFaults = (node: Node): string[] => {
       if (isOff(node)) return ["power"];
@@ -104,19 +108,23 @@ export function createWorld(machines: SimulatedMachines) {
     };
     const wrong = nodes.flatMap((node) => listFaults(node).map((fault) => `${fault} ${node.name}`));
     const off = nodes.filter(isOff).map(({ name }) => name);
-    return { isServed, off, wrong: isServed ? wrong : [...wrong, "visitors are not served"] };
+    return { isServed, active, off, wrong: isServed ? wrong : [...wrong, "visitors are not served"] };
   }
 
   return {
     wrap,
     inflict,
     readTruth,
+    /** The names of the nodes that a target means now. */
+    findNodes: async (target: string) => findTargets(await findCluster(), target).map(({ name }) => name),
+    onRound: (listener: Parameters<Rounds["onRound"]>[0]) => getBot().rounds.onRound(listener),
     waitForRound: () => getBot().rounds.waitForNext(),
     /** How often the bot has changed or booted a node. */
     countChanges: () => changes,
-    /** Whether the newest run is one that only reads. */
+    /** Whether the newest run is one that only reads. The judge's own runs do not count. */
     async isLastRunReading(): Promise<boolean> {
-      const run = await getBot().state.store.get("select risk from runs order by created_at desc limit 1");
+      const newest = "select risk from runs where actor in ('alice', 'bob') order by created_at desc limit 1";
+      const run = await getBot().state.store.get(newest);
       return run?.["risk"] === "read";
     },
   };

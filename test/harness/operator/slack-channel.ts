@@ -85,6 +85,9 @@ export function viewSlackChannel(slack: FakeSlack): Channel {
       if (modal !== null && hasForm(modal))
         await person.submits(modal, fillForm(listParts(modal.view).map((part) => part.action_id)));
     },
-    type: async (command) => void (await slack.as(users.alice).in(ops).types(command)),
+    async type(command, options = {}) {
+      const line = [command, ...Object.values(options)].join(" ");
+      await slack.as(users.alice).in(ops).types(line);
+    },
   };
 }

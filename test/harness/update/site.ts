@@ -103,6 +103,8 @@ interface SiteOptions {
   readonly isWatched?: boolean;
   /** How it monitors then. */
   readonly watch?: Config["watch"];
+  /** Whether it serves the web console, on a free port. */
+  readonly hasWebConsole?: boolean;
   /** Those of the bot, which may name a `nonet.yaml` with people and chats. */
   readonly variables?: Readonly<Record<string, string>>;
   /** How long each answer of a node takes. */
@@ -160,6 +162,7 @@ export async function openSite(
       mailPassword: new Secret("password-of-the-relay"),
     },
     ...demo,
+    ...(options.hasWebConsole === true && { web: { url: null, host: "127.0.0.1", port: 0, channel: null } }),
     stateDir,
   };
   const openBot = async (keys: object) => {

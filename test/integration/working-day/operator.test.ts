@@ -56,8 +56,8 @@ test("seeds draw every fault and every moment, in a form that can be played agai
   expect(blows.map(formatBlow).map(parseBlow)).toEqual(blows);
 });
 
-const healthy = { isServed: true, off: [], wrong: [] };
-const degraded = { isServed: true, off: ["db1"], wrong: ["power db1"] };
+const healthy = { isServed: true, active: ["db1"], off: [], wrong: [] };
+const degraded = { isServed: true, active: ["db2"], off: ["db1"], wrong: ["power db1"] };
 const down = { ...degraded, isServed: false };
 
 test.for([
