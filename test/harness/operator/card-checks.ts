@@ -81,25 +81,31 @@ export function checkRepairButtons(
 
 const awaitedTakeover = /waiting for\W+(\w+) to take over|(\w+) has not taken over yet/g;
 const finishedTakeover = /(\w+) (?:has taken|took) over/g;
-const takeoverObstacles = ["power", "stop-replication", "stop-pacemaker", "drained"];
+const refusedTakeover = /(\w+) is drained\b.*does not take over|(\w+) (?:does not|will not|cannot) take over/g;
+const takeoverObstacles = ["power", "stop-replication", "stop-pacemaker", "drained", "left-out"];
 
 const listNamedNodes = ({ lines }: Message, phrase: RegExp): string[] => [
   ...new Set(lines.flatMap((line) => [...line.matchAll(phrase)].map(([, first, second]) => first ?? second ?? ""))),
 ];
 
-/** No open alert may wait for a node that cannot take over, or say that a node has taken over which is not active. */
+/** No open alert may wait for a node that cannot take over, and what it says of a takeover must agree with the active nodes. */
 export const checkTakeovers = (messages: readonly Message[], { wrong, active }: Truth): Violation[] =>
   messages.filter(isAlertCard).flatMap((card) => {
-    const describe = (claim: string) => `“${card.lines[0]}” ${claim}; really: ${wrong.join(", ")}`;
-    const vain = listNamedNodes(card, awaitedTakeover).filter((node) =>
-      takeoverObstacles.some((obstacle) => wrong.includes(`${obstacle} ${node}`)),
-    );
-    const passive = listNamedNodes(card, finishedTakeover).filter((node) => !active.includes(node));
+    const createViolation = (code: Violation["code"], claim: string): Violation => ({
+      code,
+      detail: `“${card.lines[0]}” ${claim}; really: ${wrong.join(", ")}; active: ${active.join(", ")}`,
+    });
+    const isUnable = (node: string) => takeoverObstacles.some((obstacle) => wrong.includes(`${obstacle} ${node}`));
+    const isActive = (node: string) => active.includes(node);
     return [
-      ...vain.map((node): Violation => ({ code: "vain_wait", detail: describe(`waits for ${node} to take over`) })),
-      ...passive.map((node): Violation => ({
-        code: "false_takeover",
-        detail: describe(`says that ${node} has taken over`),
-      })),
+      ...listNamedNodes(card, awaitedTakeover)
+        .filter(isUnable)
+        .map((node) => createViolation("vain_wait", `waits for ${node} to take over`)),
+      ...listNamedNodes(card, finishedTakeover)
+        .filter((node) => !isActive(node))
+        .map((node) => createViolation("false_takeover", `says that ${node} has taken over`)),
+      ...listNamedNodes(card, refusedTakeover)
+        .filter(isActive)
+        .map((node) => createViolation("false_takeover", `says that ${node} does not take over`)),
     ];
   });

@@ -28,6 +28,8 @@ export function checkLastMessage(last: Message | undefined, { isServed, off, wro
   if (last === undefined) return [];
   const detail = `the last message is “${last.lines[0]}”; really: ${wrong.join(", ") || "all is well"}`;
   if (wrong.length === 0) return isBadNews(last) ? [{ code: "false_alarm", detail }] : [];
+  // People have drained these nodes on purpose, so good news is true.
+  if (wrong.every((one) => one.startsWith("drained "))) return [];
   if (last.sign === "success") return [{ code: "false_all_clear", detail }];
   if (!isServed && last.sign !== "alarm" && last.sign !== "failure") return [{ code: "outage_not_red", detail }];
   return off.every((node) => namesNode(last, node)) ? [] : [{ code: "node_not_named", detail }];

@@ -42,7 +42,8 @@ export function createJudge(
   channel.watch(() => {
     const messages = channel.read();
     for (const { button } of messages.filter(isBadNews).flatMap(listOffers)) repairs.add(button.label);
-    for (const message of messages.filter(({ id }) => !seen.has(id))) {
+    // Discord first gets a plain line for the notification, which then becomes the card.
+    for (const message of messages.filter(({ id, buttons }) => !seen.has(id) && buttons.length > 0)) {
       seen.add(message.id);
       if (isAlertCard(message)) record(...checkHeadline(message, struck.takeNews(message)));
     }

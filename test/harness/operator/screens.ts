@@ -1,5 +1,6 @@
 import { submit } from "#chat/console/client.ts";
 import { machineOwner } from "#config/state-dir.ts";
+import { plainText } from "#core/util/text.ts";
 
 export type Level = "healthy" | "unknown" | "warning" | "critical";
 
@@ -57,7 +58,7 @@ async function fetchOrThrow(url: string, request: RequestInit): Promise<Response
 /** Signs in with a link, and takes the first snapshot of the event stream, as the page of the console does. */
 async function fetchSnapshot(socket: string): Promise<Snapshot> {
   const { result } = await typeInTerminal(socket, "/console link");
-  const { origin, hash } = new URL(result.text ?? "");
+  const { origin, hash } = new URL((result.data as { link: string }).link);
   const signedIn = await fetchOrThrow(`${origin}/api/sign-in`, {
     method: "POST",
     headers: { origin, "content-type": "application/json" },
@@ -93,7 +94,8 @@ async function readConsole(socket: string): Promise<Screen[]> {
 
 async function readStatus(socket: string): Promise<Screen[]> {
   const { card, result } = await typeInTerminal(socket, "/cluster status demo");
-  if (result.drawing?.kind !== "topology") throw new Error(`/cluster status has no picture: ${result.verdict}`);
+  if (result.drawing?.kind !== "topology")
+    throw new Error(`/cluster status has no picture: ${plainText(result.verdict)}`);
   const { visitors, health } = result.data as unknown as StatusData;
   return [
     {

@@ -2,7 +2,7 @@ import { storeSampleBackups } from "#packages/demo/src/sample-backups.ts";
 import { cutOffRegion, findSimulatedCluster, type SimulatedMachines } from "#packages/demo/src/simulated-access.ts";
 import type { NodeAccess } from "#bot/bot.ts";
 import type { Cloud } from "#core/cluster/cloud.ts";
-import { isInService, pairRoles, type Node } from "#core/cluster/cluster.ts";
+import { isDrained, isLeftOut, pairRoles, type Node } from "#core/cluster/cluster.ts";
 import { systemClock } from "#engine/clock.ts";
 import { activeNodeOf } from "#sim/cluster-state.ts";
 import { placeRoles, undoByBoot } from "#sim/faults.ts";
@@ -104,7 +104,7 @@ export function createWorld(machines: SimulatedMachines) {
       if (isOff(node)) return ["power"];
       const possible = known.filter(([, { targets }]) => targets.some((target) => findRole(target) === node.role));
       const found = possible.filter(([, { isOn }]) => isOn(simulated, node)).map(([name]) => name);
-      return isInService(node) ? found : [...found, "drained"];
+      return [...found, ...(isDrained(node) ? ["drained"] : []), ...(isLeftOut(node) ? ["left-out"] : [])];
     };
     const wrong = nodes.flatMap((node) => listFaults(node).map((fault) => `${fault} ${node.name}`));
     const off = nodes.filter(isOff).map(({ name }) => name);

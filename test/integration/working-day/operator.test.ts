@@ -65,6 +65,8 @@ test.for([
   ["⚠️ db1", healthy, "false_alarm"],
   ["⚠️ db1", degraded, undefined],
   ["✓ db1", degraded, "false_all_clear"],
+  ["✓ db1", { ...healthy, wrong: ["drained db2"] }, undefined],
+  ["✓ db1", { ...healthy, wrong: ["left-out db2"] }, "false_all_clear"],
   ["⚠️ db2", degraded, "node_not_named"],
   ["⚠️ db1", down, "outage_not_red"],
   ["<@U0BOB> 🚨 db1", down, undefined],

@@ -118,6 +118,12 @@ describe("an open alert", () => {
     },
   );
 
+  test("may say that a drained node does not take over only if it is not active", () => {
+    const line = "db2 is drained by alice until further notice: maintenance. It does not take over.";
+    expect(judge(line, createTruth([powerCut], { active: ["db1"] }))).toEqual([]);
+    expect(judge(line, createTruth([powerCut]))).toEqual(["false_takeover"]);
+  });
+
   test("may say that a node has taken over only if it is active", () => {
     const line = "db2 has taken over from db1";
     expect(judge(line, createTruth([powerCut]))).toEqual([]);
