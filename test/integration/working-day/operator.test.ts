@@ -29,9 +29,14 @@ test("whoever has only Discord knows the truth, and its buttons lead out", { tag
   expect(codes, transcripts).toEqual([[], [], []]);
 });
 
-test("whoever has only Slack leaves a lost region by buttons", { tags: "ci" }, async () => {
-  const { codes, transcripts } = await play("--chat", "slack", "now lose-region region");
-  expect(codes, transcripts).toEqual([[]]);
+test("whoever has only Slack leaves a lost region and overlapping faults by buttons", { tags: "ci" }, async () => {
+  const plays = [
+    "now lose-region region",
+    // The power cut is the news, and the boot drops the stray rule.
+    "now stray-rule active-db; open+9 power db",
+  ];
+  const { codes, transcripts } = await play("--chat", "slack", ...plays);
+  expect(codes, transcripts).toEqual([[], []]);
 });
 
 test("virtual time stands still while a file is read", async () => {
