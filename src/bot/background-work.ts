@@ -45,8 +45,8 @@ export function startBackgroundWork(
     packBot: (password, signal) =>
       packBot({ store: state.store, stateDir: current().stateDir }, process.env, password, signal),
     listReportChannels: (cluster, at) => listReportChannels(current(), cluster, at),
-    publishAvailability: createAvailabilityMetrics(metrics, () => services.clock.now()),
-    publishCapacity: createCapacityMetrics(metrics, () => services.clock.now()),
+    publishAvailability: createAvailabilityMetrics(metrics, services.clock.monotonic),
+    publishCapacity: createCapacityMetrics(metrics, services.clock.monotonic),
     signal: stopping.signal,
   };
   // Jobs have loops of their own, because monitoring may be off for a cluster, and waits for slow nodes and for runs.
@@ -60,6 +60,7 @@ export function startBackgroundWork(
     services,
     monitorStore: engine.monitorStore,
     mutes: engine.mutes,
+    notices: engine.notices,
     features,
     settings: () => current().watch,
     record: (...samples) => state.metricHistory.add(...samples),

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import PQueue from "p-queue";
 import { findBuiltCluster } from "#core/run/built-cluster.ts";
 import { yieldToEventLoop } from "#core/util/event-loop.ts";
@@ -6,6 +7,8 @@ import type { Services } from "#core/run/services.ts";
 import type { MetricSample } from "#core/monitoring/metric-history.ts";
 import { activeRun, type Mutes, type CheckRound, type MonitorStore } from "#core/monitoring/monitoring.ts";
 import { listPeriodicChecks } from "./periodic-checks.ts";
+import { BlindnessAlarm, type BlindnessNotices } from "./blindness-alarm.ts";
+import { JumpFollower } from "./follow-jumps.ts";
 import { HeartbeatMonitor } from "./heartbeats.ts";
 import { createProviderCache, type ProviderCache } from "./provider-cache.ts";
 import { restoreMonitorState, type MonitorState, type CheckRoundContext } from "./monitor-state.ts";
@@ -41,10 +44,16 @@ export interface MonitorOptions {
   readonly settings: () => MonitorSettings;
   /** Stores metrics. `at` in milliseconds since 1970. */
   readonly record: (cluster: string, samples: readonly MetricSample[], at: number) => Promise<void>;
-  readonly onRound: (round: CheckRound) => void;
+  /** `hasAsked` is false if the round has skipped all nodes. */
+  readonly onRound: (round: CheckRound, hasAsked: boolean) => void;
   /** Receives what each round has decided about the message of each incident. */
   readonly onDecision: (decision: IncidentDecision, cluster: string) => void;
   readonly onError: (error: unknown, cluster: string | null) => void;
+}
+
+export interface MonitorLoopOptions extends MonitorOptions {
+  /** For the alarm that monitoring itself has stopped. */
+  readonly notices: BlindnessNotices;
 }
 
 export interface MonitorHandle {
@@ -54,7 +63,22 @@ export interface MonitorHandle {
 }
 
 /** Starts to check all clusters at their interval. Rounds of one cluster never overlap; clusters do not wait for one another. */
-export function startMonitorLoop(options: MonitorOptions): MonitorHandle {
+export function startMonitorLoop(given: MonitorLoopOptions): MonitorHandle {
+  const blindness = new BlindnessAlarm({
+    ...given,
+    longestPauseMs: () => given.settings().interval * busyFactor * 1000,
+  });
+  const options: MonitorOptions = {
+    ...given,
+    onRound: (round, hasAsked) => {
+      if (hasAsked) blindness.noteRound(round.cluster);
+      given.onRound(round, hasAsked);
+    },
+    onError: (error, cluster) => {
+      blindness.noteFailure(cluster, error);
+      given.onError(error, cluster);
+    },
+  };
   const { clock } = options.services;
   const stopping = new AbortController();
   const ending = new AbortController();
@@ -74,7 +98,7 @@ export function startMonitorLoop(options: MonitorOptions): MonitorHandle {
       const end = () => ending.abort(new Error("monitoring has stopped"));
       if (deadline.aborted) end();
       else deadline.addEventListener("abort", end);
-      await running;
+      await Promise.all([running, blindness.stop()]);
       await monitor.rest();
       deadline.removeEventListener("abort", end);
       await options.monitorStore.release().catch((error: unknown) => options.onError(error, null));
@@ -102,12 +126,13 @@ export class Monitor {
   readonly #heartbeats: HeartbeatMonitor;
   /** Running check rounds by cluster, and how to abort them. */
   readonly #rounds = new Map<string, { readonly done: Promise<void>; readonly abort: AbortController }>();
-  /** When the next check round of a cluster is due; milliseconds since 1970. */
+  /** When the next check round of a cluster is due, by the monotonic clock. */
   readonly #next = new Map<string, number>();
   /**
    * Until when to skip a cluster while a run changes it: the run needs the time of the nodes more than monitoring does.
    */
   readonly #pausedUntil = new Map<string, number>();
+  readonly #jumps = new Map<string, JumpFollower>();
 
   constructor(options: MonitorOptions, signal: AbortSignal) {
     this.#options = options;
@@ -135,7 +160,7 @@ export class Monitor {
     const { services, settings, onError } = this.#options;
     const { off } = settings();
     for (const name of await services.clusters.list()) {
-      const isDue = services.clock.now() >= (this.#next.get(name) ?? 0);
+      const isDue = services.clock.monotonic() >= (this.#next.get(name) ?? 0);
       if (!isDue || this.#rounds.has(name) || off.includes(name)) continue;
       const abort = new AbortController();
       const signal = AbortSignal.any([this.#signal, abort.signal]);
@@ -156,13 +181,15 @@ export class Monitor {
 
   async #runRound(name: string, signal: AbortSignal): Promise<void> {
     const { services, monitorStore, mutes, features, settings, record, onRound, onDecision } = this.#options;
-    const began = services.clock.now();
+    const began = services.clock.monotonic();
     this.#next.set(name, began + settings().interval * 1000);
     const cluster = await this.#loadBuilt(name);
     if (cluster === undefined || !(await monitorStore.isBuilt(name))) return;
     if (began < (this.#pausedUntil.get(name) ?? 0) && activeRun(await monitorStore.changes(name)) !== undefined) return;
     const memory = await monitorStore.claim(name);
-    if (memory === undefined) return;
+    // Another instance stores the state now, by its own clock.
+    if (memory === undefined) return void this.#jumps.delete(name);
+    const jumps = this.#jumps.getOrInsertComputed(name, () => new JumpFollower(services.clock));
     const context: CheckRoundContext = {
       services,
       features,
@@ -171,20 +198,22 @@ export class Monitor {
       slots: this.#slots,
       signal,
       stopped: this.#heartbeats.stopped(name),
-      changes: () => monitorStore.changes(name),
+      changes: async () => jumps.moveRuns(await monitorStore.changes(name)),
       mutes: () => mutes.list(name),
     };
     // Only check rounds write it.
-    const before = restoreMonitorState(memory as Partial<MonitorState> | null);
+    const before = jumps.beginRound(restoreMonitorState(memory as Partial<MonitorState> | null));
     const { kept, samples, decisions, isHurried } = await runCheckRound(context, cluster, before);
     signal.throwIfAborted();
+    if (jumps.hasJumped()) return this.checkSoon(name);
     this.#heartbeats.follow(cluster, kept.round.silent);
     if (isHurried) this.checkSoon(name);
     else if (kept.round.explainedBy !== null && this.#next.has(name))
       this.#pausedUntil.set(name, began + settings().interval * busyFactor * 1000);
     const round = { ...kept.round, intervalMs: settings().interval * 1000 };
     if (!(await monitorStore.keep(name, { ...kept, round }))) return;
-    onRound(round);
+    jumps.endRound();
+    onRound(round, !isDeepStrictEqual((kept.state as unknown as MonitorState).asked, before.asked));
     for (const decision of decisions) onDecision(decision, name);
     await record(name, samples, kept.round.at);
   }
@@ -199,6 +228,7 @@ export class Monitor {
     if (isGone && (await services.monitor.round(name)) !== undefined) {
       this.#provider.forget(name);
       this.#heartbeats.forget(name);
+      this.#jumps.delete(name);
       await monitorStore.forget(name);
     }
     return undefined;

@@ -71,7 +71,7 @@ async function findProblem(
 ): Promise<string | null> {
   const { clock, clusters, monitor } = services;
   if (Object.keys((await clusters.inventory(cluster))?.nodes ?? {}).length === 0) return null;
-  for (const end = clock.now() + freshMs; clock.now() < end; await clock.sleep(2000, signal)) {
+  for (const end = clock.monotonic() + freshMs; clock.monotonic() < end; await clock.sleep(2000, signal)) {
     const round = await monitor.round(cluster);
     const { reasons, observedAt } = assessHealth({ round, now: clock.now() }).cluster;
     if (observedAt === null || clock.now() - observedAt > freshMs) continue;

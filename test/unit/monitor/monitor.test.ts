@@ -1,9 +1,12 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { OpsError } from "#core/util/errors.ts";
+import { plainText } from "#core/util/text.ts";
+import { blindnessCheckMs } from "#monitor/blindness-alarm.ts";
 import type { Cluster } from "#core/cluster/cluster.ts";
 import type { Json } from "#core/util/json.ts";
 import type { Clock, Services } from "#core/run/services.ts";
 import type { CheckRoundRecord, MonitorStore } from "#core/monitoring/monitoring.ts";
-import { startMonitorLoop, type MonitorOptions } from "#monitor/monitor.ts";
+import { startMonitorLoop, type MonitorLoopOptions } from "#monitor/monitor.ts";
 import { watchedNodes } from "#test/harness/bot/monitored-nodes.ts";
 import { aCluster } from "#test/harness/fixtures/cluster.ts";
 import { features } from "#bot/features.ts";
@@ -71,11 +74,12 @@ function world(names: readonly string[], hangs: string) {
   const rounds = new Map<string, number>();
   const silent: (readonly string[])[] = [];
   const heard: { readonly name: string; readonly count: number; readonly resolve: () => void }[] = [];
-  const parts: MonitorOptions = {
+  const parts: MonitorLoopOptions = {
+    notices: { raise: async () => undefined, resolve: async () => undefined },
     features,
     services,
     monitorStore,
-    mutes: { list: async () => [] } as unknown as MonitorOptions["mutes"],
+    mutes: { list: async () => [] } as unknown as MonitorLoopOptions["mutes"],
     settings: () => ({ interval: 5, off: ["quiet"] }),
     record: async () => undefined,
     onDecision: () => undefined,
@@ -160,4 +164,49 @@ it("does not wait for slow nodes when another one stops answering", async () => 
   nodes.get("prod")?.dead.add("lb1");
   await expect.poll(() => silent.at(-1)).toEqual(["lb1"]);
   await monitoring.stop(AbortSignal.abort());
+});
+
+it("says once that no round of a cluster completes and why, and that rounds do again", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { parts, until } = world(["broken", "quiet"], "none");
+  let [time, isBroken] = [0, true];
+  const nextTick = { resolve: () => undefined as void };
+  const sleep: Clock["sleep"] = (_, signal) =>
+    new Promise((resolve) => {
+      nextTick.resolve = resolve;
+      signal.addEventListener("abort", () => resolve());
+    });
+  const said: string[] = [];
+  const monitoring = startMonitorLoop({
+    ...parts,
+    services: { ...parts.services, clock: { now: () => time, monotonic: () => time, sleep } },
+    monitorStore: {
+      ...parts.monitorStore,
+      claim: async () =>
+        isBroken ? Promise.reject(new OpsError({ code: "bad", message: "Its state is damaged." })) : null,
+    },
+    notices: {
+      raise: async ({ title, text }) => void said.push(`${title}. ${plainText(text)}`),
+      resolve: async (_key, _outcome, allClear) => void said.push(allClear),
+    },
+    onError: () => undefined,
+  });
+  const pass = async (seconds: number) => {
+    for (let passed = 0; passed < seconds * 1000; passed += blindnessCheckMs) {
+      time += blindnessCheckMs;
+      nextTick.resolve();
+      vi.advanceTimersByTime(blindnessCheckMs);
+      await new Promise(setImmediate);
+    }
+  };
+
+  await pass(120);
+  expect(said).toEqual([]);
+  await pass(600);
+  expect(said).toEqual([expect.stringMatching(/^Nonet cannot monitor broken\. No check .* Its state is damaged\./)]);
+  isBroken = false;
+  await Promise.all([until("broken", 1), pass(20)]);
+  await monitoring.stop(AbortSignal.abort());
+  expect(said.slice(1)).toEqual(["Nonet monitors broken again"]);
 });
