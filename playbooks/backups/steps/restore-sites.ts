@@ -8,6 +8,8 @@ import { nodesWith, type Cluster } from "#core/cluster/cluster.ts";
 import { type HelpfulResult, type Run } from "#core/run/playbook.ts";
 import type { SuggestedCommand } from "#core/command/action.ts";
 import { joinWithAnd, nameSome, pluralize } from "#core/util/format.ts";
+import { compose, plainText } from "#core/util/text.ts";
+import { asExactTime } from "#core/util/spans.ts";
 import { listServedSites, type ServedSite } from "#core/settings/served-site.ts";
 import { configure } from "#playbooks/steps/setup/configure.ts";
 import { listGroupLabels, listOwnMachines } from "#playbooks/steps/machines/labels.ts";
@@ -189,7 +191,7 @@ export function beginRestore(run: Run, { cluster: name, region, time }: RestoreR
     const sentence =
       moment === "latest"
         ? "Restoring the latest backups."
-        : `Restoring the state before ${formatUnixSeconds(moment)}.`;
+        : compose`Restoring the state before ${asExactTime(moment * 1000)}.`;
     return { sentence, value, changed: 1 };
   });
 }
@@ -208,7 +210,7 @@ async function saveProgress(run: Run, name: string, until: number, predecessor: 
     // First, so that no crash leaves data that count as loaded without a word of how far they reach.
     if (predecessor !== undefined) await clusters.generations.save({ ...predecessor, restoredBy: restoring?.id });
     if (restoring !== undefined) await vault.backups.save(name, { ...access, restoring: { ...restoring, until } });
-    return { sentence: `Restored all data up to ${formatUnixSeconds(until)}.` };
+    return { sentence: compose`Restored all data up to ${asExactTime(until * 1000)}.` };
   });
 }
 
@@ -269,9 +271,9 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
   problems.push(...verification.failed);
   next.push(...verification.next);
 
-  const moment = until === null ? "an unknown moment" : formatUnixSeconds(until);
+  const moment = until === null ? "an unknown moment" : asExactTime(until * 1000);
   const which = paused.sites.length === 0 ? "its" : "its other";
-  const running = `${name} runs in ${regions.cluster} with ${which} sites as they were at ${moment}`;
+  const running = compose`${name} runs in ${regions.cluster} with ${which} sites as they were at ${moment}`;
   const files =
     point !== undefined &&
     point.files < point.databases &&
@@ -298,12 +300,12 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
   const doubts = joinSentences(...problems, describeDomainsLeft(domains));
   return {
     ok: problems.length === 0,
-    verdict: doubts === "" ? `${running}. All checks passed.` : `${running}. But: ${doubts}`,
+    verdict: doubts === "" ? compose`${running}. All checks passed.` : compose`${running}. But: ${doubts}`,
     table: {
       columns: ["site", "restored to", "answer"],
       rows: visits.map(({ site, answer }) => [
         site,
-        paused.sites.some((one) => one.name === site) ? "not restored" : moment,
+        paused.sites.some((one) => one.name === site) ? "not restored" : plainText(moment),
         answer,
       ]),
     },

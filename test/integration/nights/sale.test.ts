@@ -4,6 +4,7 @@ import { never } from "#test/harness/engine.ts";
 import { book, readBooked } from "./booking.ts";
 import { awaitOwnRun, openStage, order, passQuietly } from "./harness.ts";
 import { readBookedEnd } from "#features/nights/temporary-servers.ts";
+import { toPlain } from "#core/util/text.ts";
 
 // Each stage begins on Wednesday, 10 March 2027, at 11:00 UTC. `suites/sales.ts` has what can come in between.
 
@@ -120,5 +121,7 @@ test("the card of a delayed return has today's reason, also after it was acknowl
   await notices.acknowledge(id, "alice");
   await order(stage, "/unlock demo");
   await stage.visit();
-  expect(await notices.beginning(id)).toMatchObject([{ text: expect.stringContaining("web3 may still be needed") }]);
+  expect(toPlain(await notices.beginning(id))).toMatchObject([
+    { text: expect.stringContaining("web3 may still be needed") },
+  ]);
 });

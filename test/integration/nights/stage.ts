@@ -81,7 +81,7 @@ export class Stage {
           )
         )
           return;
-        this.notices.push(notice);
+        this.notices.push(toPlain(notice));
         if (notice.severity === "critical" && !this.rings.some(({ id }) => id === notice.id)) this.rings.push(notice);
       },
       onEvent: (event) => this.#hear(event),

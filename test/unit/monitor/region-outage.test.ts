@@ -10,6 +10,7 @@ import { openSqlite } from "#store/sql/sqlite.ts";
 import { combine, cutPower, loseRegion, takeOver } from "#test/harness/alerts/role-faults.ts";
 import { faults } from "#test/harness/alerts/scenes.ts";
 import { cluster, createAlertStage, type Fault } from "#test/harness/alerts/stage.ts";
+import { toPlain } from "#core/util/text.ts";
 
 const folder = mkdtempDisposableSync(join(tmpdir(), "nonet-"));
 const store = openSqlite(folder.path, () => undefined);
@@ -44,7 +45,7 @@ const finishMove: Fault = (stage) => {
 test.each(["stopped", "running"])("a region whose machines are %s has one notice and one all-clear", async (state) => {
   const { stage, notices } = await inflict(loseRegion(state));
   expect(listOpen(notices)).toEqual(offer(leave));
-  expect(Object.fromEntries(notices[0]?.facts ?? [])).toMatchObject({
+  expect(Object.fromEntries(toPlain(notices[0]?.facts ?? []))).toMatchObject({
     "admin1 in us-east": "gets no answer from the sites; Nagios reaches 0 of 8 nodes",
     Linode: `machines: 8 ${state}`,
     backups: expect.stringMatching(/^databases up to 02:59 UTC .*files up to 02:50 UTC/),
