@@ -69,7 +69,9 @@ export function describeIncident(
   const faults = [...new Set([pressing, lead, ...unrelated, ...alike])].filter(
     (alert) => alert === pressing || (load === undefined && listCauses(alert, alerts, "passes").length === 0),
   );
-  const choices = role !== undefined && others.length > 0 ? [] : (pressing.more ?? []);
+  // Beside a drained standby, people choose which of the two nodes they bring back.
+  const hasChoices = role === undefined || others.length === 0 || wait?.code === "drain";
+  const choices = hasChoices ? (pressing.more ?? []) : [];
   const [next = null, ...more] = listButtons(name, faults, choices);
   return {
     ...lead,

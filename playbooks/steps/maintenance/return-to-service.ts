@@ -55,8 +55,8 @@ export async function returnToService(
   const forPeer = peer === undefined ? null : await findSilentPeer(run, cluster, node, peer);
   if (peer !== undefined && forPeer !== null) {
     const alone = await returnWithoutPeer(run, cluster, node, peer, endsDrain && repair === undefined);
-    // After a takeover, nobody has to confirm the peer's death.
-    return { ...alone, next: alone.ok ? forPeer.slice(0, 1) : forPeer };
+    // The alert about the peer has its button. The card of a run that has succeeded would keep one for ever.
+    return alone.ok ? { ...alone, ok: true } : { ...alone, next: forPeer };
   }
   const { ok, said, next, ...followUp } = await rejoin(run, cluster, node, repair);
   const again = findWayOut(repair === undefined ? "unused" : "unequal", cluster.blueprint.name, node.name);

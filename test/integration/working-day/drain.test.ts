@@ -68,8 +68,8 @@ test.each([
   expect((await stage.type(`/node rejoin demo ${standby}`)).result).toMatchObject({
     ok: true,
     verdict: `${standby} is the active ${label}. ${active} still does not answer.`,
-    next: [{ command: `/node rejoin demo ${active}` }],
   });
+  expect((await status()).next?.[0]?.command).toBe(`/node rejoin demo ${active}`);
   expect((await stage.type(`/node rejoin demo ${active}`)).result.ok).toBe(true);
   expect((await status()).brief?.verdict).toBe("demo is healthy: all 9 nodes are up.");
 });

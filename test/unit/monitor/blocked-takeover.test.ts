@@ -104,6 +104,13 @@ test.for<[role: string, reason: string, button: string, fault: Fault]>([
   expect(card.awaited).not.toMatch(/take over|takeover/);
 });
 
+test("beside a drained standby, the card offers both nodes, also with further alerts", async () => {
+  const stage = await createAlertStage(store);
+  combine(drain("db2"), cutPower("db1"), reportPair("db", { aside: ["db2"] }))(stage);
+  const [card] = await stage.look(4);
+  expect(card?.next.map(({ label }) => label)).toEqual(["Rejoin db2", "Rejoin db1", "Mute 1 h"]);
+});
+
 test("the loss of writes is not suggested while their machine runs", async () => {
   expect(await loseActive("db", combine(putAhead("db1"), setMachine("db1", "running")))).toMatchObject({
     text: "db2 cannot take over, because it may lack writes. Bring db1 back.",

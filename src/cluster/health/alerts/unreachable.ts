@@ -79,17 +79,18 @@ function explainLoss(
   node: Node,
   machine: string,
   isInPair: boolean,
-): { readonly text: Text; readonly next: SuggestedCommand } {
+): { readonly text: Text; readonly next: SuggestedCommand; readonly more?: readonly SuggestedCommand[] } {
   const { cluster } = observation;
   const { name } = cluster.blueprint;
   const trouble = troubleOf(machine);
   const takeover = findTakeover(observation, node.role);
   if (takeover?.obstacle !== undefined) {
-    const { help, next } = adviseOnObstacle(observation, takeover, takeover.obstacle);
+    const { help, next, more = [] } = adviseOnObstacle(observation, takeover, takeover.obstacle);
     const host = trouble === "host" ? describeHostOutage(node) : "";
     return {
       text: joinText([describeObstacle(takeover.standby, takeover.obstacle), host, help]),
       next,
+      ...(more.length > 0 && { more }),
     };
   }
   const text = isInPair
@@ -111,7 +112,7 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
       ? `${node.name} is isolated: neither Nonet nor ${peer?.name} can reach it`
       : `${node.name} is unreachable`;
   const isInPair = isSeen === true && !isOff;
-  const { text, next } = explainLoss(observation, node, machine, isInPair);
+  const { text, ...commands } = explainLoss(observation, node, machine, isInPair);
   return createAlert(
     "node gone",
     { node: node.name },
@@ -127,7 +128,7 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
           ? []
           : [[peer.name, isSeen === undefined ? "unknown" : isSeen ? "sees it" : "does not see it"] as const]),
       ],
-      next,
+      ...commands,
       // When the peer still sees the node, it is probably only slow.
       confirmations: isOff || isIsolated ? 1 : isSeen === true ? 4 : 2,
     },

@@ -16,6 +16,8 @@ export interface TakeoverAdvice {
   /** Follows “waiting for”. */
   readonly awaited: string;
   readonly next: SuggestedCommand;
+  /** Other commands that end the outage. */
+  readonly more?: readonly SuggestedCommand[];
 }
 
 const missingWrites: Readonly<Record<MissingWrites, string>> = {
@@ -89,6 +91,7 @@ export function adviseOnObstacle(
         help: canReturn ? `Do that, or bring ${lost.name} back.` : "",
         awaited: `somebody to return ${standby.name} to service`,
         next: findWayOut("unused", name, standby.name),
+        more: canReturn ? [bringBack.next] : [],
       };
     case "missing writes":
     case "fencing failed": {

@@ -125,8 +125,6 @@ export type AlertTrait =
   | "splitBrain"
   /** No node serves the role. */
   | "roleUnserved"
-  /** A standby with this alert cannot take over, so paging does not wait for a takeover. */
-  | "preventsTakeover"
   /** The pair can only resynchronize with both nodes, so the repair first brings back one that is absent. */
   | "needsBothNodes"
   /** It goes wrong on a node by itself, and not because the peer is lost. */
