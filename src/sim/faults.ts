@@ -43,7 +43,7 @@ const isBannedByDrain = (simulated: SimulatedCluster, node: string): boolean =>
     .some((ban) => ban.node === node && !hasEnded(ban, Date.now()));
 
 /** Makes the other node of a pair active, as Pacemaker does when the active one is lost. If it refuses, the role waits for that one. */
-export function takeOver(simulated: SimulatedCluster, role: PairRole): void {
+function takeOver(simulated: SimulatedCluster, role: PairRole): void {
   const pair = nodesWith(simulated.cluster, role);
   const from = activeNodeOf(simulated, role);
   const [first] = pair;

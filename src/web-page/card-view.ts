@@ -153,7 +153,7 @@ export function tableFrame(columns: readonly string[], rows: readonly TemplateRe
 }
 
 /** The table of a card. */
-export function tableView({ columns, rows }: Table, title: string): TemplateResult {
+function tableView({ columns, rows }: Table, title: string): TemplateResult {
   const toRow = (row: readonly string[]) =>
     html`<tr>
       ${row.map((cell) => html`<td>${cell}</td>`)}

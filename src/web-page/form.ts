@@ -4,7 +4,7 @@ import { problemOf } from "./api.ts";
 import { requestRender } from "./model.ts";
 
 /** What was typed into a field, and what the field had before. */
-export interface TypedValue {
+interface TypedValue {
   readonly text: string;
   readonly original: string;
 }

@@ -15,7 +15,3 @@ function renderPart(part: string | Span): string | TemplateResult {
   const local = part.hasDate ? `${at.toLocaleDateString("sv-SE")} ${time}` : time;
   return html`<time datetime=${at.toISOString()} title=${part.text}>${local}</time>`;
 }
-
-/** A text without markup, as `plainText` on the server. */
-export const readText = (text: Text): string =>
-  typeof text === "string" ? text : text.richText.map((part) => (typeof part === "string" ? part : part.text)).join("");

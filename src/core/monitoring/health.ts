@@ -5,11 +5,11 @@ import { matchesKeyPrefix, type ActiveAlert, type CheckRound } from "./monitorin
 import { listSiteProblems, type Observation, type ObservedProblem } from "./observation.ts";
 
 /** The worst first. What is unknown never counts as healthy. */
-export const healthLevels = ["critical", "warning", "unknown", "healthy"] as const;
+const healthLevels = ["critical", "warning", "unknown", "healthy"] as const;
 export type HealthLevel = (typeof healthLevels)[number];
 
 /** Why something is not healthy: an open alert, or a problem that a check has seen. */
-export type HealthReason = {
+type HealthReason = {
   readonly level: ObservedProblem["level"];
   /** A few words without a full stop: `db2's database is open to the internet`. */
   readonly text: string;

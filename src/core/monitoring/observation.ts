@@ -48,7 +48,10 @@ function describeSiteProblem(health: SiteHealth): Pick<ObservedProblem, "level" 
       return { level: "warning", text: `${name} fails for some visitors`, alertKey: keyOf("site errors") };
     case "unknown":
       return { level: "unknown", text: `no recent request for ${name} has a result` };
-    default:
+    case "up":
+    case "closed":
+    case "empty":
+    case "paused":
       return servers.length === 0 ? undefined : { level: "warning", text: `${name} fails on a web server` };
   }
 }

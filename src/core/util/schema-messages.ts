@@ -26,8 +26,13 @@ export function describeSchemaIssue(issue: z.core.$ZodRawIssue): string {
       return `there is no key ${joinWithOr(issue.keys)}`;
     case "invalid_key":
       return issue.issues[0]?.message ?? `${subject} is not a valid name`;
-    default:
-      return `${subject} is not ${issue.code === "invalid_format" && issue.format === "url" ? "a valid URL" : "valid"}`;
+    case "invalid_format":
+      return `${subject} is not ${issue.format === "url" ? "a valid URL" : "valid"}`;
+    case "custom":
+    case "invalid_element":
+    case "invalid_union":
+    case "not_multiple_of":
+      return `${subject} is not valid`;
   }
 }
 

@@ -20,7 +20,7 @@ const Span = z.discriminatedUnion("kind", [
 export type Span = Readonly<z.infer<typeof Span>>;
 
 /** A text with at least one span. As an interface it is no `Json`, so the compiler keeps it out of `--json` and the audit log. */
-export interface RichText {
+interface RichText {
   readonly richText: readonly (string | Span)[];
 }
 

@@ -97,10 +97,10 @@ export const mayFailRequests = { but: "some requests of visitors may fail" };
 
 /** Linode, Pacemaker, the nodes themselves, and probes of the network. */
 export const allSources = ["provider", "pacemaker", "node", "wire"] as const;
-export type EvidenceSource = (typeof allSources)[number];
+type EvidenceSource = (typeof allSources)[number];
 
 /** A repair whose command depends on the state of the cluster; see `ways-out.ts`. */
-export interface WayOut {
+interface WayOut {
   readonly trouble: "different" | "silent" | "stray" | "unequal" | "unused";
   /** A conflict between the two nodes of a pair is resolved on the standby. */
   readonly of?: "standby";

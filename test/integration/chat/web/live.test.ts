@@ -118,7 +118,7 @@ it("names the fields that a refusal is about, and records which settings were se
     [readProblem(await save(`A=${"x".repeat(30_000)}`)), ["set"]],
   ] as const;
   for (const [{ text, fields }, names] of refusals)
-    expect(fields.map(({ name }) => name).toSorted(), text).toEqual(names.toSorted());
+    expect(fields.map(({ name }) => name).toSorted(), text).toEqual(names.toSorted((a, b) => a.localeCompare(b)));
 
   await save("PAYMENT_KEY=sk_live_0123456789");
   await save("", ["PAYMENT_KEY"]);

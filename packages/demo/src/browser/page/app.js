@@ -64,8 +64,10 @@ async function press(button, id) {
 /** Each button stays the same element, so that it keeps the focus and misses no click. */
 function drawFault({ id, label, short, obstacle }) {
   const button = $(`fault-${id}`) ?? createElement("button", { id: `fault-${id}`, className: "fault" });
-  if (!button.isConnected) $("faults").append(button);
-  button.onclick = () => void press(button, id);
+  if (!button.isConnected) {
+    button.addEventListener("click", () => void press(button, id));
+    $("faults").append(button);
+  }
   // Not `disabled`: a phone has no room for the reason in the button, and shows it after a tap.
   button.ariaDisabled = String(obstacle !== null);
   button.ariaLabel = label;
