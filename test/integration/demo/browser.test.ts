@@ -56,6 +56,12 @@ async function checkLayout({ page, chat }: Visitor, name: string): Promise<void>
 const expectState = async (card: Locator, symbol: string) =>
   expect(await card.innerText()).toMatch(new RegExp(`^[^✓❌]*${symbol}`));
 
+/** The symbol of a command's result, as a pattern. The sample shop has a slow page, which is bad news. */
+function findSymbol(line: string): string {
+  if (/^\/site logs .* slow/.test(line)) return "⚠";
+  return /capacity|sessions/.test(line) ? "[✓⚠]" : "✓";
+}
+
 async function breakAndRepair(visitor: Visitor, [button, shows]: Fault): Promise<void> {
   const { page } = visitor;
   await page.getByRole("button", { name: button }).click();
@@ -171,10 +177,7 @@ test.skipIf(browserPath === undefined).concurrent.for(walks)(
         // Each turn loads the whole channel.
         if (at % 3 === 0) await takeTurns();
         // One for later ends only then, so it runs now.
-        await expectState(
-          await visitor.run(line.replace(/ tonight$/, "")),
-          /capacity|sessions/.test(line) ? "[✓⚠]" : "✓",
-        );
+        await expectState(await visitor.run(line.replace(/ tonight$/, "")), findSymbol(line));
         await checkLayout(visitor, line);
       }
       await visitor.reach("explore");
