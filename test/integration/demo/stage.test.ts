@@ -12,6 +12,7 @@ import { readConfig } from "#config/config.ts";
 import { commands } from "#config/registry/registry.ts";
 import { machineOwner, socketPath } from "#config/state-dir.ts";
 import { Blueprint } from "#core/cluster/cluster.ts";
+import { plainText } from "#core/util/text.ts";
 import { dayMs } from "#core/util/time-units.ts";
 import { releasesOf } from "#sim/sites.ts";
 import { formatUnixSeconds } from "#playbooks/backups/steps/format-time.ts";
@@ -126,7 +127,7 @@ test("a region failover names one restore point, keeps the releases, and offers 
   const plan = (await stage.look()).ended.find(({ playbook }) => playbook === "failover region")?.approval?.plan;
   expect(plan?.losses?.flatMap((loss) => ("since" in loss ? [loss.since] : []))).toEqual([until * 1000, until * 1000]);
   const point = formatUnixSeconds(until);
-  expect(plan?.impact).toContain(`databases of ${point} and files of ${point}`);
+  expect(plainText(plan?.impact ?? "")).toContain(`databases of ${point} and files of ${point}`);
   expect(await readReleases()).toEqual(releases);
 
   await waitForStep("explore");
