@@ -41,7 +41,7 @@ onBothStores((store) => {
     const { engine, clock } = await world([playbook], { location: await store.location() });
     const { runId } = await engine.start(playbook, demo, "alice");
     await eventOf(engine, runId, "step.started");
-    clock.pass(jump);
+    clock.jump(jump);
     gate.resolve();
     const view = await engine.finished(runId, never);
     expect(view).toMatchObject({ state: "done", changed: 2, resumed: 0 });
@@ -63,17 +63,19 @@ onBothStores((store) => {
     return { ...testEngine, runId, yes };
   };
 
-  test("a clock that jumps an hour ahead expires open approvals", async () => {
+  test("a clock that jumps an hour back does not extend approvals", async () => {
     const { engine, clock, runId, yes } = await asked();
-    clock.pass(hourMs);
+    clock.jump(-hourMs);
+    // Any transaction makes the engine notice the jump.
+    await expect(engine.decide({ ...yes, hash: "of another plan" })).rejects.toBeInstanceOf(Error);
+    clock.pass(approvalTimeoutMs + 1);
     await expect(engine.decide(yes)).rejects.toMatchObject({ code: "approval_closed" });
     expect(await engine.finished(runId, never)).toMatchObject({ state: "expired", changed: 0 });
   });
 
-  test("a clock that jumps an hour back leaves approvals open", async () => {
+  test("a clock that jumps an hour ahead leaves approvals open", async () => {
     const { engine, clock, runId, yes } = await asked();
-    clock.pass(-hourMs);
-    clock.pass(approvalTimeoutMs);
+    clock.jump(hourMs);
     await engine.decide(yes);
     expect(await engine.finished(runId, never)).toMatchObject({ state: "done" });
   });

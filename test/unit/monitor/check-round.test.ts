@@ -24,7 +24,8 @@ function looking(stored: Partial<MonitorState> = {}) {
   nodes.now = () => time;
   const clock = { now: () => time, monotonic: () => time, sleep: () => setTimeout(100) };
   const clusters = { applied: async () => undefined, inventory: async () => undefined };
-  const services = { ...nodes.reached, clock, clusters } as unknown as Services;
+  const snapshots = { last: async () => undefined };
+  const services = { ...nodes.reached, clock, clusters, snapshots } as unknown as Services;
   let memory: MonitorState = { ...initialMonitorState, ...stored };
   const parts = {
     ...{

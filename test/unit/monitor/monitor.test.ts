@@ -55,7 +55,8 @@ function world(names: readonly string[], hangs: string) {
       signal.throwIfAborted();
     },
   };
-  const services = { clock, cloud: first.reached.cloud, connect, clusters: store } as unknown as Services;
+  const snapshots = { last: async () => undefined };
+  const services = { clock, cloud: first.reached.cloud, connect, clusters: store, snapshots } as unknown as Services;
   const memories = new Map<string, Json>();
   const kept: string[] = [];
   const monitorStore: MonitorStore = {
