@@ -84,6 +84,7 @@ export {
   removeControls,
   toSingleLine,
 } from "./core/util/format.ts";
+export { plainText, type Text } from "./core/util/text.ts";
 export {
   Change,
   deepEqual,

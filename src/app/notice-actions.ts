@@ -2,6 +2,7 @@ import type { RunContext, RequestedAction } from "#auth/evaluate.ts";
 import type { Caller } from "#core/command/caller.ts";
 import type { Command, NoticeActions, ReviewActions } from "#core/command/command.ts";
 import type { Notice } from "#core/monitoring/notice.ts";
+import { toPlain } from "#core/util/text.ts";
 import { getCommand, requireOneMatch, type BotApiContext } from "./context.ts";
 import { viewNotice, viewNotices } from "./visible-runs.ts";
 
@@ -11,13 +12,15 @@ const isAbout = (cluster: string | null) => (notice: Notice) => cluster === null
 export function createNoticeActions(context: BotApiContext, caller: Caller, actor: string): NoticeActions {
   const { notices, mutes } = context.engine;
   return {
-    open: async (cluster) => viewNotices(context, caller, (await notices.open()).filter(isAbout(cluster))),
-    taken: async (cluster) => viewNotices(context, caller, (await notices.taken()).filter(isAbout(cluster))),
-    closedChannels: () => notices.closedChannels(),
+    open: async (cluster) =>
+      toPlain(await viewNotices(context, caller, (await notices.open()).filter(isAbout(cluster)))),
+    taken: async (cluster) =>
+      toPlain(await viewNotices(context, caller, (await notices.taken()).filter(isAbout(cluster)))),
+    closedChannels: async () => toPlain(await notices.closedChannels()),
     unreached: async () => (await context.findUnreached?.()) ?? [],
     acknowledge: async (id) => {
       const notice = requireOneMatch("notice", id, await notices.beginning(id), ({ title }) => title);
-      return viewNotice(context, caller, await acknowledgeNotice(context, notice, caller));
+      return toPlain(await viewNotice(context, caller, await acknowledgeNotice(context, notice, caller)));
     },
     // These were authorized with the command, whose option names the cluster.
     mutes: (cluster) => mutes.list(cluster),

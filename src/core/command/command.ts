@@ -12,6 +12,7 @@ import type { Mute } from "../monitoring/monitoring.ts";
 import type { Moment } from "../util/moment.ts";
 import type { Release } from "./release.ts";
 import type { AgentAccess } from "./agent-access.ts";
+import type { Plain } from "../util/text.ts";
 
 export type { Access };
 export { clusterOptions } from "./option.ts";
@@ -77,21 +78,21 @@ export interface RunActions {
   unlock(cluster: string | null, reason: string | null): Promise<Lock | undefined>;
 }
 
-/** Notices and mutes. `null` stands for all clusters. */
+/** Notices and mutes. `null` stands for all clusters. The texts of these notices are strings. */
 export interface NoticeActions {
   /** Not acknowledged yet, oldest first. */
-  open(cluster: string | null): Promise<readonly Notice[]>;
+  open(cluster: string | null): Promise<readonly Plain<Notice>[]>;
   /** Alerts that somebody takes care of, oldest first. */
-  taken(cluster: string | null): Promise<readonly Notice[]>;
+  taken(cluster: string | null): Promise<readonly Plain<Notice>[]>;
   /** See `Notices.closedChannels`. */
-  closedChannels(): Promise<readonly Notice[]>;
+  closedChannels(): Promise<readonly Plain<Notice>[]>;
   /** Says who would not notice an alarm, now or in the coming night, and why; one sentence each. */
   unreached(): Promise<readonly string[]>;
   /**
    * Finds a notice by the beginning of its id, and acknowledges it.
    * @throws OpsError `no_such_notice`, `ambiguous_notice`, `not_open`, `own_review`, or a denial.
    */
-  acknowledge(id: string): Promise<Notice>;
+  acknowledge(id: string): Promise<Plain<Notice>>;
   mutes(cluster: string | null): Promise<readonly Mute[]>;
   /** Mutes alerts for a time; replaces a mute of the same alerts. */
   mute(mute: Pick<Mute, "cluster" | "about" | "reason">, milliseconds: number): Promise<Mute>;

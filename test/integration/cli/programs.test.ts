@@ -67,7 +67,11 @@ test.each([
 
 test("a slash command needs no quotes, slash or program, and is explained without a bot", async () => {
   const { code, out } = await run(["cluster", "list", "--json"]);
-  expect(JSON.parse(out)).toMatchObject({ ok: true, table: { columns: ["cluster", "nodes"] }, clusters: [] });
+  expect(JSON.parse(out)).toMatchObject({
+    ok: true,
+    table: { columns: ["cluster", "nodes", "health", "checked"] },
+    clusters: [],
+  });
   expect(code).toBe(0);
   const help = await run(["cluster", "scale", "--help"]);
   expect(help.out).toContain("/cluster scale prod web 4");
