@@ -61,10 +61,13 @@ test("a command for a site costs the same beside 5 and 50 sites, and a build at 
     const workers = await cluster.type("/site workers demo shop1 7");
     const remove = await cluster.type("/site remove demo shop2");
     expect(await cluster.readPlan()).toMatch(/^No changes/);
-    return { build, ofSites: { add, change, workers, remove } };
+    return { build, remove, ofSites: { add, change, workers } };
   };
   const [few, many] = [await measure(5), await measure(50)];
   expect(many.ofSites).toEqual(few.ofSites);
+  // The steps of both databases run at once, and each makes sure of the drop on the active one. If both find it due, it is applied and checked twice.
+  expect(Math.abs(many.remove.trips - few.remove.trips)).toBeLessThanOrEqual(2);
+  expect(Math.abs(many.remove.items - few.remove.items)).toBeLessThanOrEqual(1);
   expect(many.build.items).toBeLessThan(10 * few.build.items);
 }, 300_000);
 
