@@ -1,5 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
+import { systemClock } from "#engine/clock.ts";
 import { noMasker } from "#test/harness/fixtures/no-masker.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { trackInFlightSteps } from "#engine/runs/in-flight-steps.ts";
@@ -10,7 +11,7 @@ import { DurableRun } from "#engine/runs/run.ts";
 function resume(isReady: Promise<void>, readStore: () => Promise<void>) {
   const { signal } = new AbortController();
   const dependencies = {
-    ...{ id: "run-1", actor: "alice", services: { clock: Date }, halted: signal, cancelled: signal, readStore },
+    ...{ id: "run-1", actor: "alice", services: { clock: systemClock }, halted: signal, cancelled: signal, readStore },
     view: { steps: [{ name: "old", state: "running" }] },
     durable: {
       run: ({ name }: { name: string }, work: () => unknown) => (name === "old" ? isReady.then(work) : work()),
