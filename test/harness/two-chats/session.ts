@@ -121,7 +121,7 @@ export async function breakIt(harness: TwoChatsHarness, screenshots: Screenshots
   // A run that only reads is shown where it was started.
   await alice.types("/cluster status demo");
   harness.discord.as(ids.alice).in(ids.ops).types("cluster status");
-  await waitForBoth(harness, screenshots, "degraded", "! db2");
+  await waitForBoth(harness, screenshots, "degraded", "✗ db2");
   faults.unreachable.clear();
   faults.facts.clear();
   faults.changes.set("web2", {
