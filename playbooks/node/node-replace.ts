@@ -101,7 +101,7 @@ async function withNewSecrets(
     losses: [...(plan.losses ?? []), ...siteKeys.losses],
     warnings: listSentences(
       hasToken &&
-        `Whoever was root here has the fencing token: revoke it at Linode first, and give Nonet another one (see ${docsPath("security.md")}).`,
+        `Whoever was root here has the fencing token: revoke it at Linode first, and give Nonet another one (see ${docsPath("reference/security.md")}).`,
     ),
     explanation: listSentences(
       ...(plan.explanation ?? []),

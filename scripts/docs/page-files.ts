@@ -6,7 +6,7 @@ export const repository = join(import.meta.dirname, "../..");
 
 /** Writes what the page says into the files it names. */
 export async function writePage(folder: string): Promise<void> {
-  const page = await readFile(join(repository, "docs/extending.md"), "utf8");
+  const page = await readFile(join(repository, "docs/reference/extending.md"), "utf8");
   const blocks = page.matchAll(/^```(\w+)\n(.*?)^```$/gms);
   for (const [, language, text = ""] of blocks) {
     const path = language === "yaml" ? "nonet.yaml" : /^\/\/ (my-nonet\/\S+)\n/.exec(text)?.[1];

@@ -1,4 +1,4 @@
-import { readdir, readFile, rm } from "node:fs/promises";
+import { glob, readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { repository } from "./page-files.ts";
 
@@ -10,18 +10,8 @@ interface Page {
 
 /** Reads all pages of the manual. */
 export async function readPages(): Promise<Page[]> {
-  const packages = await readdir(join(repository, "packages"), { withFileTypes: true });
-  const folders = [".", "docs", ...packages.flatMap((entry) => (entry.isDirectory() ? `packages/${entry.name}` : []))];
-  const paths = await Promise.all(
-    folders.map(async (folder) =>
-      (await readdir(join(repository, folder)))
-        .filter((name) => name.endsWith(".md"))
-        .map((name) => join(folder, name)),
-    ),
-  );
-  return Promise.all(
-    paths.flat().map(async (path) => ({ path, text: await readFile(join(repository, path), "utf8") })),
-  );
+  const paths = await Array.fromAsync(glob(["*.md", "docs/**/*.md", "packages/*/*.md"], { cwd: repository }));
+  return Promise.all(paths.map(async (path) => ({ path, text: await readFile(join(repository, path), "utf8") })));
 }
 
 /** Targets of links and pictures in a page, without those on the web. Code is no link. */
@@ -31,6 +21,9 @@ export function linksIn(text: string): string[] {
     .map(([, target = ""]) => target)
     .filter((target) => !/^\w+:/.test(target));
 }
+
+/** For a generated page in `docs/reference`. Descriptions in the code link to other pages by their path below `docs`. */
+export const relinkForReference = (page: string): string => page.replaceAll(/\]\((?!#|\w+:)/g, "](../");
 
 /** Whether the file of a link exists and, where it names a heading, that as well. */
 export async function leadsSomewhere({

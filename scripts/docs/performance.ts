@@ -11,7 +11,7 @@ import { formatServingTables } from "./serving-tables.ts";
 import { readStoredResults } from "#test/scenarios/runner/results.ts";
 
 // `npm run docs:performance`: writes the latest results of all benchmarks to bench/results.md, and the tables of
-// docs/performance.md from those and from the release check.
+// docs/reference/performance.md from those and from the release check.
 const results = await readResults();
 const linesOf = (bench: string): readonly Line[] => results[bench]?.lines.filter((line) => !("skipped" in line)) ?? [];
 const numberIn = (line: Line | undefined, name: string): number => Number(line?.[name] ?? Number.NaN);
@@ -180,12 +180,12 @@ const rows = Object.entries(goals).flatMap(([bench, own]) =>
       return [what, measured, words(most), value <= most ? "yes" : "no"];
     }),
 );
-const page = join(repository, "docs/performance.md");
+const page = join(repository, "docs/reference/performance.md");
 const [handwritten = ""] = (await readFile(page, "utf8")).split(/(?<=^## Faults and changes\n)/m);
 const origin = [
   `Measured on ${processorOf(usualMachine)}.`,
   ...marks.legend,
-  "[The results](../bench/results.md) give the date, version and machine of each.",
+  "[The results](../../bench/results.md) give the date, version and machine of each.",
 ].join(" ");
 const table = markdownTable([["what", "measured", "goal", "reached"], ...rows]);
 const serving = results["serve"] === undefined ? [] : ["## Speed of sites", formatServingTables(results["serve"])];

@@ -40,7 +40,7 @@ export async function issueAgentToken(
       name,
       agents.map((each) => each.name),
     );
-    const hint = `List it under agents in nonet.yaml, with a person from people, and reload (${docsPath("agents.md")}).`;
+    const hint = `List it under agents in nonet.yaml, with a person from people, and reload (${docsPath("bot/ai-agents.md")}).`;
     throw new OpsError({
       code: "unknown_agent",
       message: endSentence(`There is no agent ${name}${meant}`),

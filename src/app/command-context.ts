@@ -149,7 +149,7 @@ function createSignInActions(
     link: async () => {
       const url = webUrl?.() ?? null;
       if (url === null) {
-        const hint = `To enable it, add web: to nonet.yaml (${docsPath("web.md")}).`;
+        const hint = `To enable it, add web: to nonet.yaml (${docsPath("bot/web-console.md")}).`;
         throw new OpsError({ code: "no_web_console", message: "The web console is not enabled.", hint });
       }
       // A session that could create links could renew itself for ever.

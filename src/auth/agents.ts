@@ -27,7 +27,7 @@ export const Agents = z
   .array(Agent)
   .default([])
   .superRefine((agents, context) => requireUnique(agents, ["name"], context))
-  .describe("[AI assistants](agents.md) that can read, and propose changes. They need `web`.");
+  .describe("[AI assistants](bot/ai-agents.md) that can read, and propose changes. They need `web`.");
 
 interface Members {
   readonly agents: readonly Agent[];

@@ -70,7 +70,7 @@ export const Principals = z
   .array(Principal)
   .default([])
   .describe(
-    "Everybody who has any rights, with their accounts on each platform. [Access](access.md) explains the rules.",
+    "Everybody who has any rights, with their accounts on each platform. [Access](bot/access.md) explains the rules.",
   )
   .superRefine((people, context) => requireUnique(people, ["name", "slack", "discord", "console"], context));
 

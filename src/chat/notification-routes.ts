@@ -49,7 +49,7 @@ const Notify = z.strictObject({
     .min(1)
     .meta({
       description:
-        "Alerts (`watch`), failed runs (`failed`), all runs (`ended`), break-glass (`glass`), the audit log's daily hash (`audit`), the [monthly report](availability.md#monthly-report) (`report`).",
+        "Alerts (`watch`), failed runs (`failed`), all runs (`ended`), break-glass (`glass`), the audit log's daily hash (`audit`), the [monthly report](bot/reports.md#monthly-report) (`report`).",
       examples: [["failed", "glass", "audit", "watch"]],
     }),
   severity: z.enum(severities).default("info").describe("Minimum severity."),
@@ -73,7 +73,9 @@ const Notify = z.strictObject({
   page: z
     .enum(["warning", "critical", "never"])
     .default("critical")
-    .describe("Minimum severity that opens an incident in [PagerDuty](monitoring.md#pagerduty), if it is set up."),
+    .describe(
+      "Minimum severity that opens an incident in [PagerDuty](bot/notifications.md#pagerduty), if it is set up.",
+    ),
   // oxlint-disable-next-line unicorn/no-thenable -- it holds no function, so nothing takes it for a promise
   then: Then.describe("Escalation: who is mentioned next if nobody acknowledges a critical notice.").optional(),
 });
@@ -84,7 +86,7 @@ export const NotifyConfig = {
   notify: z
     .array(Notify)
     .describe(
-      "Which channels get which [notices](monitoring.md#notices). A channel may have several entries. Left out, each of `channels` gets the alerts of its clusters; `[]` sends nothing.",
+      "Which channels get which [notices](bot/notifications.md#notices). A channel may have several entries. Left out, each of `channels` gets the alerts of its clusters; `[]` sends nothing.",
     ),
 };
 

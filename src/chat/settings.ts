@@ -37,10 +37,14 @@ const DiscordFile = z.strictObject({
 export const ChatConfig = z.object({
   slack: SlackFile.nullable()
     .default(null)
-    .describe("The Slack workspace of the bot; other workspaces are ignored. [Slack](slack.md) explains the set-up."),
+    .describe(
+      "The Slack workspace of the bot; other workspaces are ignored. [Slack](bot/slack.md) explains the set-up.",
+    ),
   discord: DiscordFile.nullable()
     .default(null)
-    .describe("The Discord server of the bot; other servers are ignored. [Discord](discord.md) explains the set-up."),
+    .describe(
+      "The Discord server of the bot; other servers are ignored. [Discord](bot/discord.md) explains the set-up.",
+    ),
 });
 
 /** The environment variables about chat. */
@@ -67,7 +71,7 @@ export const ChatEnvironment = z.object({
   PAGERDUTY_INTEGRATION_KEY: Token.regex(/^[A-Za-z0-9]{32}$/, "an integration key has 32 letters and digits")
     .meta({
       description:
-        "Integration Key of an Events API V2 integration in PagerDuty, which [pages people](monitoring.md#pagerduty).",
+        "Integration Key of an Events API V2 integration in PagerDuty, which [pages people](bot/notifications.md#pagerduty).",
       examples: ["0123456789abcdef0123456789abcdef"],
     })
     .optional(),

@@ -14,7 +14,8 @@ export const Extensions = z.object({
     .string()
     .min(1)
     .meta({
-      description: "Folder with [commands and playbooks of your own](extending.md), relative to `nonet.yaml`.",
+      description:
+        "Folder with [commands and playbooks of your own](reference/extending.md), relative to `nonet.yaml`.",
       examples: ["./my-nonet"],
     })
     .optional(),
@@ -46,7 +47,7 @@ export const ConfigFile = z.strictObject({
         .meta({ description: "Clusters that are not monitored.", examples: [["staging"]] }),
     })
     .prefault({})
-    .describe("[Monitoring](monitoring.md) of all clusters."),
+    .describe("[Monitoring](bot/alerts.md) of all clusters."),
   ...WebConfig,
   http: z
     .strictObject({
@@ -62,7 +63,7 @@ export const ConfigFile = z.strictObject({
     .nullable()
     .default(null)
     .describe(
-      "[Health and metrics](observability.md#health-and-metrics) over HTTP, and [pushes](sites.md#deploy-on-push) of repositories; left out, nothing listens.",
+      "[Health and metrics](bot/logs-and-metrics.md#health-and-metrics) over HTTP, and [pushes](sites/deploy-on-push.md#deploy-on-push) of repositories; left out, nothing listens.",
     ),
   ...Extensions.shape,
 });
@@ -84,11 +85,12 @@ export const SafeApiUrl = ApiUrl.refine(
 /** All environment variables, also those that are read elsewhere. */
 export const Environment = z.object({
   LINODE_TOKEN: Token.meta({
-    description: "Linode token; `nonet doctor` names the [scopes](security.md#secrets) it lacks.",
+    description: "Linode token; `nonet doctor` names the [scopes](reference/security.md#secrets) it lacks.",
     examples: ["0123456789abcdef…"],
   }).optional(),
   LINODE_FENCE_TOKEN: Token.meta({
-    description: "Linode token with which databases and storage [switch each other off](security.md#secrets).",
+    description:
+      "Linode token with which databases and storage [switch each other off](reference/security.md#secrets).",
     examples: ["fedcba9876543210…"],
   }).optional(),
   LINODE_API_URL: ApiUrl.default("https://api.linode.com").describe("Another API, such as the lab's."),
@@ -100,7 +102,7 @@ export const Environment = z.object({
     .string()
     .regex(/^\P{C}+$/u, "it has a line break or a character that nobody sees; copy it again")
     .meta({
-      description: "Password of the account at the [mail relay](daily-life.md#mail).",
+      description: "Password of the account at the [mail relay](sites/mail.md#mail).",
       examples: ["c0rrect-h0rse…"],
     })
     .optional(),
@@ -115,7 +117,7 @@ export const Environment = z.object({
   NONET_NEW_KEY: z
     .string()
     .meta({
-      description: "The next `NONET_KEY`, for [`nonet rekey`](security.md#after-a-break-in).",
+      description: "The next `NONET_KEY`, for [`nonet rekey`](reference/security.md#after-a-break-in).",
       examples: ["0c9a4b…"],
     })
     .optional(),

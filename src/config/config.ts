@@ -166,7 +166,7 @@ const maxListedProblems = 20;
 function configError(problems: readonly string[], undescribed: number): OpsError {
   const [first = "", ...others] = problems;
   const code = "bad_config";
-  const docs = `${docsPath("configuration.md")} explains every key and variable`;
+  const docs = `${docsPath("reference/configuration.md")} explains every key and variable`;
   if (others.length > 0) {
     const count = problems.length + undescribed;
     const rest = count - maxListedProblems;

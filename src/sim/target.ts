@@ -105,7 +105,7 @@ const notSimulated = ({ name: node }: Node, fact: string): OpsError =>
     code: "not_simulated",
     node,
     message: `Simulated nodes do not support the fact “${fact}”.`,
-    hint: `Declare it with fact(), which takes a simulated answer; ${docsPath("extending.md")} has an example.`,
+    hint: `Declare it with fact(), which takes a simulated answer; ${docsPath("reference/extending.md")} has an example.`,
   });
 
 /** Rejects with the signal's reason. */

@@ -43,7 +43,12 @@ test("no scenario of the tests needs more than the small lab that they share", (
 });
 
 test("each trial that the manual shows selects scenarios", () => {
-  const pages = ["CONTRIBUTING.md", "docs/performance.md", "docs/linode.md", "packages/lab/README.md"];
+  const pages = [
+    "CONTRIBUTING.md",
+    "docs/reference/performance.md",
+    "docs/start/linode-trial.md",
+    "packages/lab/README.md",
+  ];
   const names = pages.flatMap((page) => read(page).match(/(?<=npm run trial -- )[a-z][a-z\d-]*/g) ?? []);
   expect(names).toContain("nemesis");
   for (const name of names) expect(select(name)).not.toEqual([]);

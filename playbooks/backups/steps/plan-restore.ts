@@ -219,7 +219,7 @@ export function readNewestBackups(
     throw new OpsError({
       code: "no_backups",
       message: `The bucket ${bucket.bucket} has no backups of ${kind}.`,
-      hint: `If somebody has deleted them, locked versions are still there: see ${docsPath("runbooks.md")}.`,
+      hint: `If somebody has deleted them, locked versions are still there: see ${docsPath("troubleshooting/security.md")}.`,
     });
   });
   return Promise.all(found);

@@ -11,7 +11,7 @@ import { formatDuration, formatSize, nameSome } from "#core/util/format.ts";
 import { declareEmptiedTables } from "#playbooks/steps/machines/disk-losses.ts";
 import type { ReturningNode } from "#playbooks/steps/pair/returning-node.ts";
 
-/** The speed that plans assume for a copy with its preparation. `docs/performance.md` has the measured one. */
+/** The speed that plans assume for a copy with its preparation. `docs/reference/performance.md` has the measured one. */
 const bytesPerSecond = 40 * 2 ** 20;
 /** Stopping MariaDB, starting it with the copy, and catching up. */
 const overheadMs = 60_000;

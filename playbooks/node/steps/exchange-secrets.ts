@@ -287,4 +287,4 @@ export async function planSiteKeys({ services }: PlanContext, cluster: Cluster, 
 }
 
 const describeUnrotated = (cluster: Cluster, isRenewed: boolean): string =>
-  `Not rotated: tokens for Linode and chats, ${cluster.blueprint.mail ? "the mail relay's password, " : ""}settings of sites, ${isRenewed ? "" : "SITE_SECRET, "}Laravel's APP_KEY, and people's one-time codes (see ${docsPath("security.md")}).`;
+  `Not rotated: tokens for Linode and chats, ${cluster.blueprint.mail ? "the mail relay's password, " : ""}settings of sites, ${isRenewed ? "" : "SITE_SECRET, "}Laravel's APP_KEY, and people's one-time codes (see ${docsPath("reference/security.md")}).`;

@@ -98,7 +98,7 @@ export async function confirmDivergence(
   }
   if (file === null) return {};
   return {
-    review: `review the writes in ${file} on ${active.name}, which are missing from the database. ${describeAcknowledgedWrites(histories.acknowledged)} ${docsPath("runbooks.md")} shows how to apply them.`,
+    review: `review the writes in ${file} on ${active.name}, which are missing from the database. ${describeAcknowledgedWrites(histories.acknowledged)} ${docsPath("troubleshooting/databases.md")} shows how to apply them.`,
   };
 }
 

@@ -1,18 +1,20 @@
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import type { McpServer } from "@modelcontextprotocol/server";
 import { docsPath } from "#core/command/command-line.ts";
 
-/** A section of the manual's runbooks. */
+/** A section of the manual's troubleshooting pages. */
 export interface Runbook {
   readonly name: string;
   readonly title: string;
   readonly text: string;
 }
 
-/** The introduction, and each section. Their names are the anchors by which they link to each other. */
+/** The overview, and each section of the other pages. Their names are the anchors by which they link to each other. */
 export async function readRunbooks(): Promise<Runbook[]> {
-  const page = await readFile(docsPath("runbooks.md"), "utf8");
-  return page.split(/^(?=## )/m).map((text) => {
+  const files = await readdir(docsPath("troubleshooting"));
+  const pages = await Promise.all(files.map((file) => readFile(docsPath(`troubleshooting/${file}`), "utf8")));
+  const sections = pages.flatMap((page, at) => page.split(/^(?=## )/m).slice(files[at] === "README.md" ? 0 : 1));
+  return sections.map((text) => {
     const title = /^#+ (.*)/.exec(text)?.[1] ?? "";
     return {
       name: title

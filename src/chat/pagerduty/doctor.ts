@@ -20,7 +20,7 @@ export const pagerDutyCheck = (
     throw new OpsError({
       code: "nothing_pages",
       message: "The integration key is accepted, but no entry of notify opens incidents.",
-      hint: `Add one to notify in nonet.yaml; ${docsPath("monitoring.md")} has an example.`,
+      hint: `Add one to notify in nonet.yaml; ${docsPath("bot/notifications.md")} has an example.`,
     });
   },
 });

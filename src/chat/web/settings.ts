@@ -21,7 +21,7 @@ const PublicUrl = z
       const { protocol, hostname } = new URL(text);
       return protocol === "https:" || loopback.test(hostname);
     },
-    `plain HTTP would expose sessions on the network: use https://, with a proxy in front (${docsPath("web.md")})`,
+    `plain HTTP would expose sessions on the network: use https://, with a proxy in front (${docsPath("bot/web-console.md")})`,
   )
   .transform((text) => new URL(text).origin);
 
@@ -50,7 +50,7 @@ export const WebConfig = {
     )
     .nullable()
     .default(null)
-    .describe("The [web console](web.md); disabled if omitted."),
+    .describe("The [web console](bot/web-console.md); disabled if omitted."),
 };
 
 export type WebSettings = NonNullable<z.infer<typeof WebConfig.web>>;

@@ -30,7 +30,7 @@ export interface ConfigEditor {
 }
 
 const newFile = `# yaml-language-server: $schema=nonet.schema.json
-# ${docsPath("configuration.md")} explains every key.
+# ${docsPath("reference/configuration.md")} explains every key.
 # This file holds no secrets; \`kill -HUP\` reloads it.
 `;
 
@@ -111,10 +111,10 @@ function keepFormat(source: string, document: Document): string {
 async function describeMistakes(env: Readonly<Record<string, string | undefined>>): Promise<OpsError> {
   const file = await openConfigFile(env);
   const issues = ConfigFile.safeParse(file.content, withoutMessages).error?.issues ?? [];
-  const [first = `${file.path}: it is understood, but not written as in ${docsPath("configuration.md")}`, ...others] = [
-    ...file.errors,
-    ...issues.flatMap((issue) => file.describe(issue)),
-  ];
+  const [
+    first = `${file.path}: it is understood, but not written as in ${docsPath("reference/configuration.md")}`,
+    ...others
+  ] = [...file.errors, ...issues.flatMap((issue) => file.describe(issue))];
   const more = others.length === 0 ? "" : ` (and ${pluralize(others.length, "other mistake")})`;
   return new OpsError({
     code: "bad_config",

@@ -110,7 +110,7 @@ const BlueprintKeys = z.strictObject({
           ),
           max: WebCount.optional().meta({
             description:
-              "How many there may be [under load](nights.md#temporary-web-servers). Those that are added for it leave by themselves.",
+              "How many there may be [under load](cluster/autoscaling.md#temporary-web-servers). Those that are added for it leave by themselves.",
             examples: [4],
           }),
           type: type("g6-nanode-1"),
@@ -161,11 +161,11 @@ const BlueprintKeys = z.strictObject({
     .optional()
     .meta({
       description:
-        "SSH keys of people who may log in to nodes as root. A build [adds and removes](working-day.md#ssh-keys) them; Nonet reports all others.",
+        "SSH keys of people who may log in to nodes as root. A build [adds and removes](cluster/ssh-access.md#ssh-keys) them; Nonet reports all others.",
       examples: [[`${sftpUserExample.key} alice`]],
     }),
   firewall: FirewallSettings.optional().meta({
-    description: "[Lasting openings, and chains of other tools](working-day.md#your-own-settings).",
+    description: "[Lasting openings, and chains of other tools](cluster/custom-settings.md#your-own-settings).",
     examples: [
       { open: [{ role: "db", port: 9104, protocol: "tcp", from: ["198.51.100.0/24"] }], chains: ["blocklist-*"] },
     ],
@@ -175,11 +175,12 @@ const BlueprintKeys = z.strictObject({
     examples: [{ all: ["htop"], web: ["imagemagick"] }],
   }),
   mariadb: DatabaseSettings.optional().meta({
-    description: "[Settings of MariaDB](working-day.md#your-own-settings), the same on both databases.",
+    description: "[Settings of MariaDB](cluster/custom-settings.md#your-own-settings), the same on both databases.",
     examples: [{ max_allowed_packet: "128M" }],
   }),
   nginx: NginxSettings.optional().meta({
-    description: "[Directives of nginx](working-day.md#your-own-settings) that are valid in its `http` block.",
+    description:
+      "[Directives of nginx](cluster/custom-settings.md#your-own-settings) that are valid in its `http` block.",
     examples: [{ lb: { keepalive_timeout: 30 }, web: { fastcgi_read_timeout: 120 } }],
   }),
   storageMb: StorageMb.default(256).meta({
@@ -193,16 +194,16 @@ const BlueprintKeys = z.strictObject({
   files: z
     .array(SftpUser)
     .default([])
-    .describe("People who may bring and fetch files of all `sites` [by SFTP](sites.md#files-by-sftp).")
+    .describe("People who may bring and fetch files of all `sites` [by SFTP](sites/sftp.md#files-by-sftp).")
     .meta({ examples: [[{ ...sftpUserExample, until: "2030-01-01T00:00:00Z" }]] }),
   zones: Domains.optional().meta({
     description:
-      "Zones at Linode in which Nonet may add, switch and [delete](dns.md) DNS records; left out, all of the account.",
+      "Zones at Linode in which Nonet may add, switch and [delete](sites/dns.md) DNS records; left out, all of the account.",
     examples: [["example.org"]],
   }),
   certificates: CertificateSettings.optional()
     .describe(
-      "Has Nonet [order and renew](sites.md#certificates) a certificate for each site, under the terms of the authority.",
+      "Has Nonet [order and renew](sites/certificates.md#certificates) a certificate for each site, under the terms of the authority.",
     )
     .meta({
       examples: [
@@ -216,25 +217,29 @@ const BlueprintKeys = z.strictObject({
   backup: BackupSettings.optional().meta({
     type: ["object", "boolean"],
     description:
-      "Settings of the [backups](backups.md), which `/cluster build` switches on also without this key; `false` declines them.",
+      "Settings of the [backups](backups/set-up.md), which `/cluster build` switches on also without this key; `false` declines them.",
     examples: [{ region: "us-east", lock: "governance", keep: { days: 30, weeks: 8, months: 12 } }],
   }),
   mail: MailSettings.optional().describe(
-    "The relay through which sites [send mail](daily-life.md#mail); without it they cannot.",
+    "The relay through which sites [send mail](sites/mail.md#mail); without it they cannot.",
   ),
-  nights: NightSettings.optional().describe("What Nonet may do [alone at night](nights.md), after `/nights allow`."),
+  nights: NightSettings.optional().describe(
+    "What Nonet may do [alone at night](cluster/unattended-recovery.md), after `/nights allow`.",
+  ),
   declined: z
     .array(Safeguard)
     .optional()
     .meta({
       description:
-        "What the cluster does without on purpose, of the list [before production](operations.md#before-production).",
+        "What the cluster does without on purpose, of the list [before production](start/before-production.md#before-production).",
       examples: [["watchdog"]],
     }),
   fencing: z
     .strictObject({ lb: z.boolean().default(false).describe("Whether balancers fence each other.") })
     .prefault({})
-    .describe("Databases and storage always fence each other: [cluster design](cluster-design.md#fencing)."),
+    .describe(
+      "Databases and storage always fence each other: [cluster design](contributing/cluster-design.md#fencing).",
+    ),
 });
 
 function checkKeys({ site, sites, nights, nodes }: z.infer<typeof BlueprintKeys>, context: z.RefinementCtx): void {

@@ -71,7 +71,7 @@ const wishes: readonly { readonly words: readonly (readonly string[])[]; readonl
       ["replication", "slave", "replica"],
       ["pause", "stop", "suspend"],
     ],
-    answer: `Nonet does not stop replication, but after /node drain of the standby it leaves that to you (${docsPath("working-day.md")}).`,
+    answer: `Nonet does not stop replication, but after /node drain of the standby it leaves that to you (${docsPath("cluster/databases.md")}).`,
   },
   {
     words: [["cache"], ["clear", "purge", "flush", "empty", "invalidate"]],

@@ -24,5 +24,5 @@ export function formatCommandLine(program: string, options = ""): string {
 export const packagePath = (file: string): string =>
   decodeURIComponent(new URL(`${isCheckout ? "" : "../"}../../../${file}`, import.meta.url).pathname);
 
-/** The same for a file of the manual: `docsPath("web.md")`. */
+/** The same for a file of the manual: `docsPath("bot/web-console.md")`. */
 export const docsPath = (file: string): string => packagePath(`docs/${file}`);

@@ -70,7 +70,7 @@ export const HostedSite = z.strictObject({
     .default("php")
     .meta({
       title: "application",
-      description: "The [application](sites.md#applications) it runs. That sets the defaults of the keys below.",
+      description: "The [application](sites/deploy.md#applications) it runs. That sets the defaults of the keys below.",
       examples: ["laravel"],
     }),
   source: z
@@ -112,7 +112,7 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       description:
-        "File next to `nonet.yaml` with [settings and secrets](sites.md#settings-and-secrets): the `.env` of each release.",
+        "File next to `nonet.yaml` with [settings and secrets](sites/settings-and-secrets.md#settings-and-secrets): the `.env` of each release.",
       examples: ["shop.env"],
     }),
   migrate: z
@@ -182,7 +182,7 @@ export const HostedSite = z.strictObject({
     .default({})
     .meta({
       description:
-        "Named commands for `/site run`: each a list of arguments, or `run` with its [risk](sites.md#what-can-be-undone).",
+        "Named commands for `/site run`: each a list of arguments, or `run` with its [risk](sites/rollback.md#what-can-be-undone).",
       examples: [{ "clear-cache": { run: ["php", "artisan", "cache:clear"], risk: "reversible" } }],
     }),
   files: z
@@ -190,7 +190,7 @@ export const HostedSite = z.strictObject({
     .default([])
     .meta({
       title: "SFTP keys",
-      description: "Who may upload files [by SFTP](sites.md#files-by-sftp). They get no shell.",
+      description: "Who may upload files [by SFTP](sites/sftp.md#files-by-sftp). They get no shell.",
       examples: [[sftpUserExample]],
     }),
   storageMb: z
@@ -201,7 +201,7 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "storage quota",
       description:
-        "Its quota in MB [on the shared storage](sites.md#room-on-the-storage). Default: the space that other sites leave free, minus a tenth.",
+        "Its quota in MB [on the shared storage](sites/files.md#room-on-the-storage). Default: the space that other sites leave free, minus a tenth.",
       examples: [10_240],
     }),
   check: z
@@ -219,7 +219,7 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "page cache",
       description:
-        "Whether load balancers [keep its pages](daily-life.md#page-cache) for five seconds. Default: `false`.",
+        "Whether load balancers [keep its pages](sites/page-cache.md#page-cache) for five seconds. Default: `false`.",
       examples: [true],
     }),
   server: z
@@ -259,10 +259,10 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "number of PHP workers",
       description:
-        "How many of its pages each web server computes at once. Default: [by the machine's size](daily-life.md#workers).",
+        "How many of its pages each web server computes at once. Default: [by the machine's size](sites/php.md#workers).",
       examples: [20],
     }),
-  mail: SiteMail.optional().describe("Sender and limit of its [mail](daily-life.md#mail)."),
+  mail: SiteMail.optional().describe("Sender and limit of its [mail](sites/mail.md#mail)."),
 });
 export type HostedSite = z.infer<typeof HostedSite>;
 

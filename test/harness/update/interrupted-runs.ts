@@ -117,7 +117,7 @@ export async function continueRun(
       again = await start(open);
     }
     // `/cluster scale` refuses where the interrupted run has left nothing to change.
-    // `/site remove` refuses once the site has left the blueprint; docs/upgrading.md says how to delete the rest.
+    // `/site remove` refuses once the site has left the blueprint; CHANGELOG.md says how to delete the rest.
     const isRemoved = ending.card.title.startsWith("/site remove") && again.result.verdict.includes(" has no site ");
     const isComplete = again.result.ok || isRemoved || again.result.verdict.includes(" already. Nothing was changed.");
     return { outcome: "again", problem: isComplete ? null : `given again: ${describe(again)}` };

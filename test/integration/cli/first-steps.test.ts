@@ -49,7 +49,7 @@ test("messages name commands as they were typed, and pages that are there", () =
   }
   writeFileSync(join(cwd, "nonet.yaml"), "clusters: 3\n");
   const [, page = ""] = / (\S+configuration\.md) explains/.exec(run("nonet doctor", cwd)) ?? [];
-  expect([page, existsSync(page)]).toEqual([join(root, "docs/configuration.md"), true]);
+  expect([page, existsSync(page)]).toEqual([join(root, "docs/reference/configuration.md"), true]);
 });
 
 test("/nonet COMMAND works outside of Slack too", () => {

@@ -201,7 +201,7 @@ test("the link to Slack follows its explanation", async () => {
 test("the next steps are those of the quick start, in its order", () => {
   const listPrograms = (text: string) =>
     [...text.matchAll(/(?:nonet|npm(?: run)?) (doctor|start)\b/g)].map(([, name]) => name);
-  const quickStart = readFileSync(docsPath("quickstart.md"), "utf8").split("## 4.")[1] ?? "";
+  const quickStart = readFileSync(docsPath("start/quickstart.md"), "utf8").split("## 4.")[1] ?? "";
   const next = findDestination(listVariables(), servicePathsIn(machine.folder)).describeNext("prod");
   expect(listPrograms(next)).toEqual(["doctor", "start"]);
   expect(listPrograms(quickStart).slice(0, 2)).toEqual(listPrograms(next));

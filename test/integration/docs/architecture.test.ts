@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { repository } from "#scripts/docs/page-files.ts";
 
-const page = await readFile(join(repository, "docs/architecture.md"), "utf8");
+const page = await readFile(join(repository, "docs/contributing/architecture.md"), "utf8");
 
 /** What stands as `code` in the first column of the table below a heading, sorted. */
 function namesBelow(heading: string): string[] {

@@ -13,8 +13,9 @@ const readCurrent = (path: string) => readFileSync(join(repository, path), "utf8
 const readReleased = (path: string) =>
   execFileSync("git", ["show", `${release}:${path}`], { cwd: repository, encoding: "utf8" });
 
-test("updates are tried from the release that the manual names first, which has another number than this one", () => {
-  const [, version, commit] = /^\| (\d+\.\d+\.\d+) +\| `(\w+)`/m.exec(readCurrent("docs/upgrading.md")) ?? [];
+test("updates are tried from the last release in the changelog, which has another number than this one", () => {
+  const [, version, commit] =
+    /^## (\d+\.\d+\.\d+)\n\nReleased as commit `(\w+)`/m.exec(readCurrent("CHANGELOG.md")) ?? [];
   expect(commit).toBe(release);
   expect(readVersion()).not.toBe(version);
 });
@@ -23,7 +24,7 @@ test.skipIf(!hasCommit(release))(
   "the changelog names all that its manual showed and that is gone",
   { tags: "ci" },
   () => {
-    const files = execFileSync("git", ["ls-tree", "--name-only", release, ".", "docs/"], {
+    const files = execFileSync("git", ["ls-tree", "-r", "--name-only", release, "README.md", "docs/"], {
       cwd: repository,
       encoding: "utf8",
     });

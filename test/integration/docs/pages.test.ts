@@ -12,15 +12,15 @@ import { flowTable } from "#scripts/docs/flows-page.ts";
 import { altText } from "#render/pictures/draw.ts";
 import { drawings } from "#test/harness/chat/sample-pictures.ts";
 import { repository } from "#scripts/docs/page-files.ts";
-import { leadsSomewhere, linksIn, readPages } from "#scripts/docs/pages.ts";
+import { leadsSomewhere, linksIn, readPages, relinkForReference } from "#scripts/docs/pages.ts";
 
 // `npm run docs` writes them.
 it("the page about flows is current", async () => {
-  await expect(flowTable()).toMatchFileSnapshot("../../../docs/flows.md");
+  await expect(flowTable()).toMatchFileSnapshot("../../../docs/reference/ports.md");
 });
 
 it("the page about the configuration is current", async () => {
-  await expect(configPage()).toMatchFileSnapshot("../../../docs/configuration.md");
+  await expect(relinkForReference(configPage())).toMatchFileSnapshot("../../../docs/reference/configuration.md");
 });
 
 it("the schema for editors is current", async () => {
@@ -28,7 +28,9 @@ it("the schema for editors is current", async () => {
 });
 
 it("the page about commands is current", async () => {
-  await expect(commandsPage(await openRegistry(null))).toMatchFileSnapshot("../../../docs/commands.md");
+  await expect(relinkForReference(commandsPage(await openRegistry(null)))).toMatchFileSnapshot(
+    "../../../docs/reference/commands.md",
+  );
 });
 
 it("the manifests of the Slack app are current", async () => {
@@ -43,7 +45,7 @@ const pages = await readPages();
 
 // `npm run docs:drawings` draws them.
 it("pictures of clusters are described as they are", () => {
-  const described = pages.flatMap(({ text }) => [...text.matchAll(/!\[(.*)\]\(pictures\/(.+)\.png\)/g)]);
+  const described = pages.flatMap(({ text }) => [...text.matchAll(/!\[(.*)\]\(\.\.\/pictures\/(.+)\.png\)/g)]);
   expect(described.length).toBeGreaterThan(0);
   for (const [, words, name = ""] of described) {
     const drawing = drawings[name];

@@ -13,7 +13,7 @@ import { simulatedAccess } from "#packages/demo/src/simulated-access.ts";
 import { machineOwner, socketPath } from "#config/state-dir.ts";
 import { cardLines } from "#render/terminal.ts";
 
-const page = await readFile(new URL("../../../docs/quickstart.md", import.meta.url), "utf8");
+const page = await readFile(new URL("../../../docs/start/quickstart.md", import.meta.url), "utf8");
 
 it("the first command of the quick start prints what the page shows", { timeout: 120_000 }, async () => {
   const [, command = "", shown = ""] = /^nonet> ([^\n]+)\n(.*?)^```$/ms.exec(page) ?? [];

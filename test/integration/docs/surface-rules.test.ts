@@ -9,7 +9,7 @@ const isShown = createIsShown(
       "README.md",
       "Run `npm run demo` or `npm run test:full`, no lab. See `/healthz`, `nonet_run*`, `.table.records`, `converge`.",
     ],
-    ["docs/extending.md", 'A fact:\n\n```ts\nimport { playbook } from "nonet";\n```\n'],
+    ["docs/reference/extending.md", 'A fact:\n\n```ts\nimport { playbook } from "nonet";\n```\n'],
   ]),
 );
 

@@ -205,7 +205,7 @@ onBothStores(({ kind, location: newLocation }) => {
     const exported = join(freshDir(), "export.json");
     writeFileSync(exported, JSON.stringify({ records: await engine.audit.records() }));
     await close();
-    const manual = readFileSync(join(import.meta.dirname, "../../../docs/observability.md"), "utf8");
+    const manual = readFileSync(join(import.meta.dirname, "../../../docs/bot/audit-log.md"), "utf8");
     const script = /```sh\n(nonet run '\/audit export' --json \|[^]*?)```/.exec(manual)?.[1] ?? "";
     const check = script.replace("nonet run '/audit export' --json", `cat ${exported}`);
     expect(execFileSync("bash", ["-c", check], { encoding: "utf8" })).toBe("4 records read\n");

@@ -10,7 +10,7 @@ import { retryAssertion } from "#test/harness/poll-until.ts";
 import type { StandaloneScenario } from "../scenario.ts";
 import { playParts } from "../shared/parts.ts";
 
-const runbooks = readFileSync(new URL("../../../docs/runbooks.md", import.meta.url), "utf8");
+const runbooks = readFileSync(new URL("../../../docs/troubleshooting/cluster-unreachable.md", import.meta.url), "utf8");
 const [rule = ""] = /iptables -I INPUT -s 203\.0\.113\.9 .*/.exec(runbooks) ?? [];
 
 async function play(): Promise<void> {

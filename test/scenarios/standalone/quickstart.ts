@@ -26,8 +26,8 @@ const options = { account: { type: "boolean", default: false }, report: { type: 
 
 async function play({ values, positionals: users }: Input<typeof options>): Promise<void> {
   const commands = values.account
-    ? [...readCommands("quickstart.md", /\n## \d+\. Try it\n/), ...readAccountTrial()]
-    : readCommands("quickstart.md", /\n## \d+\. Run it as a service\n/);
+    ? [...readCommands("start/quickstart.md", /\n## \d+\. Try it\n/), ...readAccountTrial()]
+    : readCommands("start/quickstart.md", /\n## \d+\. Run it as a service\n/);
   const packed = mkdtempSync(join(tmpdir(), "nonet-package-"));
   execFileSync("npm", ["pack", "--pack-destination", packed], { cwd: repository, stdio: "ignore" });
   const [archive = ""] = readdirSync(packed);
@@ -181,7 +181,7 @@ async function play({ values, positionals: users }: Input<typeof options>): Prom
  * looked like a fault, and says how large the installation is and how much processor time it took. The last step needs systemd,
  * and is left to the trial `service`.
  *
- * With `--account`, the installation is followed by the trial that `docs/linode.md` begins with. The line then has the seconds of each
+ * With `--account`, the installation is followed by the trial that `docs/start/linode-trial.md` begins with. The line then has the seconds of each
  * command, and `--report FILE` keeps the bug report of the last user.
  */
 export const quickstart: StandaloneScenario<typeof options> = {

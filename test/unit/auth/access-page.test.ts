@@ -10,7 +10,7 @@ import { findCommand, readOptions } from "#core/command/parser.ts";
 import type { Risk } from "#core/run/risk.ts";
 import { commands } from "#config/registry/registry.ts";
 
-const page = await readFile(new URL("../../../docs/access.md", import.meta.url), "utf8");
+const page = await readFile(new URL("../../../docs/bot/access.md", import.meta.url), "utf8");
 const accessConfig = AccessConfig.parse(parse(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? ""));
 const { authorize } = openAuthorizer({ current: () => accessConfig, owner: "root", commands });
 

@@ -5,7 +5,7 @@ import { promises } from "./promises.ts";
 /** What these sections say is advice, or no promise; it may have a test. */
 const others = ["Tokens", "Public checks", "After a break-in", "Not covered"];
 
-const page = readFileSync("docs/security.md", "utf8").replaceAll(/\[([^\]]*)\]\([^)]*\)/g, "$1");
+const page = readFileSync("docs/reference/security.md", "utf8").replaceAll(/\[([^\]]*)\]\([^)]*\)/g, "$1");
 const sections = page.split(/^#{2,} /m).slice(1);
 const promising = sections.filter((section) => !others.some((title) => section.startsWith(`${title}\n`)));
 const findStatements = (text: readonly string[]) =>
@@ -19,7 +19,7 @@ const findStatements = (text: readonly string[]) =>
       return line.replace(/^- /, "").split(/(?<=\.) /);
     });
 
-it("each promise of docs/security.md has a test", () => {
+it("each promise of docs/reference/security.md has a test", () => {
   const begins = Object.keys(promises);
   const untested = findStatements(promising).filter((text) => !begins.some((begin) => text.startsWith(begin)));
   expect(untested).toEqual([]);

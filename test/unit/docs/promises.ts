@@ -1,4 +1,4 @@
-/** How each promise of docs/security.md begins, and the tests that fail without it. */
+/** How each promise of docs/reference/security.md begins, and the tests that fail without it. */
 export const promises: Readonly<Record<string, readonly string[]>> = {
   "Everything is denied unless": [
     "unit/auth/authorize.test.ts a person without an account is never allowed anything",

@@ -32,7 +32,7 @@ export function checkUnreachable(observation: ClusterObservation): CheckResult {
 function allUnreachableAlert({ cluster, observations, provider }: ClusterObservation): Alert {
   const { name, operators } = cluster.blueprint;
   const running = cluster.nodes.filter((node) => providerMachine({ provider }, node) === "running").length;
-  const lockout = `nodes accept SSH only from operators in nonet.yaml. Check the site from another network, then follow “No node answers” in ${docsPath("runbooks.md")}.`;
+  const lockout = `nodes accept SSH only from operators in nonet.yaml. Check the site from another network, then follow “No node answers” in ${docsPath("troubleshooting/cluster-unreachable.md")}.`;
   const text = !provider.known
     ? `Linode does not answer either, so Nonet's own network has probably failed. Its address may also have changed: ${lockout}`
     : running === 0

@@ -23,7 +23,7 @@ const waitingHelps = "Linode's regions have always come back, most within hours.
 const advice: Readonly<Record<RegionVerdict | "no_backups", string>> = {
   dark: `You can wait or leave. ${waitingHelps} Leaving restores the backups in another region, without what was written after them.`,
   no_backups: `Only waiting helps, because the cluster has no backups to restore elsewhere. ${waitingHelps}`,
-  reached: `admin1 still reaches the region, so there is no reason to leave it. The route from Nonet has failed, or its address has changed: see “No node answers” in ${docsPath("runbooks.md")}.`,
+  reached: `admin1 still reaches the region, so there is no reason to leave it. The route from Nonet has failed, or its address has changed: see “No node answers” in ${docsPath("troubleshooting/cluster-unreachable.md")}.`,
   admin_silent:
     "admin1 does not answer either, so Nonet's own network may have failed, and it does not suggest leaving. Check the site from another network.",
   unmeasured:

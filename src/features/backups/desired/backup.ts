@@ -60,7 +60,7 @@ const jobs: Readonly<Record<StoredKind, readonly Job[]>> = {
       program: "store_logs.py",
       // Each run leaves a snapshot and three more objects until the weekly cleanup. With a run each minute, a restore
       // would first read 13,000 snapshots (105 s instead of 25), and the bot's daily listing would take 330 MB instead
-      // of 100. See "Why the binary log waits five minutes" in docs/backups.md.
+      // of 100. See "Why the binary log waits five minutes" in docs/backups/how-backups-work.md.
       schedule: ["OnCalendar=*:0/5"],
       timeoutHours: 1,
     },

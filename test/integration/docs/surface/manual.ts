@@ -2,7 +2,7 @@ import { namesOf } from "./names.ts";
 
 /** Whether a file, by its path in the repository, is a page for users. */
 export const isUserPage = (path: string): boolean =>
-  /^(README|docs\/[\w-]+)\.md$/.test(path) && path !== "docs/architecture.md";
+  /^(README|docs\/[\w/-]+)\.md$/.test(path) && !path.endsWith("/architecture.md");
 
 /** What Markdown shows as code, a line for each span. */
 export const readCode = (markdown: string): string => markdown.match(/^ *```.*?^ *```$|`[^`]+`/gms)?.join("\n") ?? "";
@@ -14,7 +14,7 @@ export const hasName = (code: string, name: string): boolean =>
 /** Returns whether the user pages, by their paths, show an entry. */
 export function createIsShown(pages: ReadonlyMap<string, string>): (entry: string) => boolean {
   const code = [...pages.values()].map(readCode).join("\n");
-  const extending = readCode(pages.get("docs/extending.md") ?? "");
+  const extending = readCode([...pages].find(([path]) => path.endsWith("/extending.md"))?.[1] ?? "");
   const metricPrefixes = code.match(/\bnonet_\w+(?=\*)/g) ?? [];
   const shownNames = new Map<string, boolean>();
   const shows = (name: string) => shownNames.getOrInsertComputed(name, () => hasName(code, name));

@@ -78,7 +78,8 @@ describe.runIf(["mariadbd", "mariadb-backup"].every(present))("after failovers a
     pair.converge(1, desiredItem(gtidPosition, { position: "1-1-2,2-2-3" }));
     pair.converge(1, pair.replicates(1));
 
-    const [command = "false"] = /^grep .*FILE\.sql.*$/m.exec(readFileSync(docsPath("runbooks.md"), "utf8")) ?? [];
+    const [command = "false"] =
+      /^grep .*FILE\.sql.*$/m.exec(readFileSync(docsPath("troubleshooting/databases.md"), "utf8")) ?? [];
     expect(pair.on(2, command)).toMatchObject({ code: 0, error: "" });
     waitForPosition(1, "2-2-5");
     for (const index of [1, 2]) {

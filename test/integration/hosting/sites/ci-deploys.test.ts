@@ -34,7 +34,7 @@ const sites = [
 ];
 
 test("the manual has the line that the console shows", () => {
-  const manual = readFileSync(join(import.meta.dirname, "../../../../docs/sites.md"), "utf8");
+  const manual = readFileSync(join(import.meta.dirname, "../../../../docs/sites/deploy-on-push.md"), "utf8");
   expect(manual.replaceAll(/\\\n\s*/g, "")).toContain(formatCiCommand("prod", "shop"));
 });
 

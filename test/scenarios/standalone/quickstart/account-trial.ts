@@ -4,7 +4,7 @@ import { listAddresses } from "#test/harness/cli/report.ts";
 import { readCommands } from "./printed-commands.ts";
 
 /** The commands of the trial on one's own account. */
-export const readAccountTrial = (): string[] => readCommands("linode.md", /\n## What the trial settles\n/);
+export const readAccountTrial = (): string[] => readCommands("start/linode-trial.md", /\n## What the trial settles\n/);
 
 /** What the page says that the report holds. */
 const promised = [

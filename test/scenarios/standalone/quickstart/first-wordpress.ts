@@ -25,7 +25,7 @@ interface Surroundings {
 export async function playFirstWordPress(typist: Typist, surroundings: Surroundings): Promise<void> {
   const { stateDir } = readSettings(process.env);
   const run = (node: string, script: string, input?: string) => onNode(stateDir, node, ["sh", "-ec", script], input);
-  const [plan = "", build = "", add = "", open = "", ...others] = readBotCommands("quickstart.md", /\n## 5\. /);
+  const [plan = "", build = "", add = "", open = "", ...others] = readBotCommands("start/quickstart.md", /\n## 5\. /);
   assert.deepEqual(others, [], "the quick start has commands that the trial does not play");
 
   assert.match(await typist.command(plan), /plus \$5\.00 for backups/);

@@ -1,6 +1,6 @@
 /**
  * Decides whether a shared cache may answer a request with a response that the site gave to an earlier one. The rules
- * come from RFC 9111 and from "Page cache" in docs/daily-life.md. They must not be derived from the product's rules:
+ * come from RFC 9111 and from docs/sites/page-cache.md. They must not be derived from the product's rules:
  * a test that shares a mistake with the product cannot find it.
  */
 
