@@ -1,12 +1,15 @@
+import { execFileSync } from "node:child_process";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { z } from "zod";
+import { readVersion } from "#bot/version.ts";
 import { markdownTable } from "./markdown-table.ts";
 import { renderPng } from "#render/pictures/draw.ts";
 import { readResults, type Line, type Result } from "#bench/results.ts";
 import { barsSvg, type Bar, type BarChart } from "./bar-chart.ts";
 import { repository } from "./page-files.ts";
-import { createProcessorMarks, processorOf } from "./processor-marks.ts";
-import { formatReleaseTables } from "./release-tables.ts";
+import { createProcessorMarks } from "./processor-marks.ts";
+import { formatReleaseTables, listHardware } from "./release-tables.ts";
 import { formatServingTables } from "./serving-tables.ts";
 import { readStoredResults } from "#test/scenarios/runner/results.ts";
 
@@ -49,12 +52,17 @@ interface Goal {
 /** By the benchmark that measures them. */
 const goals: Readonly<Record<string, readonly Goal[]>> = {
   fleet: [
-    { what: "first check of 900 nodes", value: numberIn(fullFleet(false), "ms"), most: 20_000 },
-    { what: "each further check", value: numberIn(fullFleet(true), "ms"), most: 20_000 },
-    { what: "memory for 900 nodes", value: numberIn(fullFleet(true), "rss_mb"), most: 400, words: (mb) => `${mb} MB` },
+    { what: "first monitoring check of 900 nodes", value: numberIn(fullFleet(false), "ms"), most: 20_000 },
+    { what: "each later monitoring check", value: numberIn(fullFleet(true), "ms"), most: 20_000 },
+    {
+      what: "the bot's memory with 900 nodes",
+      value: numberIn(fullFleet(true), "rss_mb"),
+      most: 400,
+      words: (mb) => `${mb} MB`,
+    },
     { what: "longest event loop delay, with SQLite", value: longestDelay("sqlite", 1), most: 50 },
-    { what: "the same with PostgreSQL", value: longestDelay("postgres", 1), most: 50 },
-    { what: "the same with PostgreSQL and two bots", value: longestDelay("postgres", 2), most: 50 },
+    { what: "longest event loop delay, with PostgreSQL", value: longestDelay("postgres", 1), most: 50 },
+    { what: "longest event loop delay, with PostgreSQL and two bots", value: longestDelay("postgres", 2), most: 50 },
   ],
   startup: [
     { what: "a command without a running bot", value: started("command, no bot runs"), most: 500 },
@@ -66,7 +74,7 @@ const goals: Readonly<Record<string, readonly Goal[]>> = {
   ],
   ack: [
     {
-      what: "first answer in Discord, p99 of 500 at once",
+      what: "first answer in Discord, p99 of 500 simultaneous commands",
       value: numberIn(
         linesOf("ack").find((line) => line["platform"] === "discord"),
         "p99_ms",
@@ -83,7 +91,7 @@ const goals: Readonly<Record<string, readonly Goal[]>> = {
   ],
   report: [
     {
-      what: "`/cluster report` of a year with 50 sites, over `status`",
+      what: "`/cluster report` of a year with 50 sites, relative to `/cluster status`",
       value: numberIn(linesOf("report")[0], "ratio"),
       most: 2,
       words: (ratio) => `${ratio.toFixed(1)} ×`,
@@ -103,7 +111,7 @@ const goals: Readonly<Record<string, readonly Goal[]>> = {
       most: numberIn(converged, "ansible_ms") / 200,
     },
     {
-      what: "the same; goal: twice the time of ssh reading the files",
+      what: "no-op check of nine nodes; goal: twice the time that ssh takes to read the files",
       value: numberIn(converged, "nonet_ms"),
       most: 2 * numberIn(converged, "floor_ms"),
     },
@@ -161,6 +169,12 @@ function section(name: string, { at, machine, versions, load, lines }: Result): 
 const cell = (value: unknown): string =>
   Array.isArray(value) ? value.join(", ") : typeof value === "string" ? value : JSON.stringify(value);
 
+/** The version in `package.json` at a commit. */
+function versionAt(commit: string): string {
+  const text = execFileSync("git", ["show", `${commit}:package.json`], { cwd: repository, encoding: "utf8" });
+  return z.object({ version: z.string() }).parse(JSON.parse(text)).version;
+}
+
 const pictures: string[] = [];
 await mkdir(join(repository, "bench/charts"), { recursive: true });
 for (const [name, chart] of Object.entries(charts)) {
@@ -169,27 +183,26 @@ for (const [name, chart] of Object.entries(charts)) {
   const words = chart.bars.map(({ label, kind, value }) => `${label} (${kind}) ${chart.words(value)}`);
   pictures.push(`![${chart.title}: ${words.join("; ")}](charts/${name}.png)`);
 }
-const machines = Object.keys(goals).flatMap((bench) => results[bench]?.machine ?? []);
-const [usualMachine = ""] = machines;
-const marks = createProcessorMarks(usualMachine, machines);
+const releaseResults = readStoredResults();
+const machines = ["serve", ...Object.keys(goals)].flatMap((bench) => results[bench]?.machine ?? []);
+const marks = createProcessorMarks([...listHardware(releaseResults), ...machines]);
 const rows = Object.entries(goals).flatMap(([bench, own]) =>
   own
     .filter(({ value, most }) => !Number.isNaN(value + most))
     .map(({ what, value, most, words = inSeconds }) => {
-      const measured = `${words(value)}${marks.markOf(results[bench]?.machine ?? usualMachine)}`;
+      const measured = `${words(value)}${marks.markOf(results[bench]?.machine ?? "")}`;
       return [what, measured, words(most), value <= most ? "yes" : "no"];
     }),
 );
 const page = join(repository, "docs/reference/performance.md");
 const [handwritten = ""] = (await readFile(page, "utf8")).split(/(?<=^## Faults and changes\n)/m);
-const origin = [
-  `Measured on ${processorOf(usualMachine)}.`,
-  ...marks.legend,
-  "[The results](../../bench/results.md) give the date, version and machine of each.",
-].join(" ");
+const origin =
+  "`npm run bench` measures the bot against these goals. The [full results](../../bench/results.md) give the date and the Nonet version of every benchmark.";
 const table = markdownTable([["what", "measured", "goal", "reached"], ...rows]);
-const serving = results["serve"] === undefined ? [] : ["## Speed of sites", formatServingTables(results["serve"])];
-const generated = [formatReleaseTables(readStoredResults()), ...serving, "## Benchmark goals", origin, table];
+const serving =
+  results["serve"] === undefined ? [] : ["## Speed of sites", formatServingTables(results["serve"], marks)];
+const release = formatReleaseTables(releaseResults, { marks, version: readVersion(), versionAt });
+const generated = [release, ...serving, "## Benchmark goals", origin, table];
 await writeFile(page, `${handwritten}\n${generated.join("\n\n")}\n`);
 
 const introduction = `# Benchmark results

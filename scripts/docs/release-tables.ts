@@ -2,7 +2,7 @@ import type { StoredResult, StoredResults } from "#test/scenarios/runner/results
 import { sections } from "#test/scenarios/list.ts";
 import { selectByRun } from "#test/scenarios/runner/select.ts";
 import { markdownTable } from "./markdown-table.ts";
-import { createProcessorMarks } from "./processor-marks.ts";
+import type { ProcessorMarks } from "./processor-marks.ts";
 
 /** Scenarios that begin with a first build, so that their whole time says how long one takes. */
 const builds = {
@@ -16,37 +16,54 @@ function findWholeCheck(played: readonly StoredResult[]): readonly StoredResult[
   return byCommit.toSorted((one, other) => other.length - one.length)[0] ?? [];
 }
 
+const scenarios = selectByRun("release", "on request");
+const listPlayed = (results: StoredResults) => scenarios.flatMap(({ name }) => results[name] ?? []);
+
+/** The hardware of each result, beginning with that of the last whole check. */
+export function listHardware(results: StoredResults): string[] {
+  const played = listPlayed(results);
+  return [...findWholeCheck(played), ...played].map(({ hardware }) => hardware);
+}
+
+interface ReleaseTablesOptions {
+  readonly marks: ProcessorMarks;
+  /** The version of Nonet that the page describes. */
+  readonly version: string;
+  /** The version of Nonet at a commit. */
+  readonly versionAt: (commit: string) => string;
+}
+
 /** A table for each section of the release check, with the scenarios that measure something or have failed. */
-export function formatReleaseTables(results: StoredResults): string {
-  const scenarios = selectByRun("release", "on request");
-  const played = scenarios.flatMap(({ name }) => results[name] ?? []);
+export function formatReleaseTables(results: StoredResults, options: ReleaseTablesOptions): string {
+  const { marks, version, versionAt } = options;
+  const played = listPlayed(results);
   const whole = findWholeCheck(played);
-  const size = `\`npm run release-check\` has ${scenarios.length} scenarios, and a lost write fails it.`;
+  const size = `\`npm run release-check\` has ${scenarios.length} scenarios, and fails if any acknowledged write is lost.`;
   if (whole[0] === undefined) return `${size} None has a result yet.`;
 
-  const { commit, hardware } = whole[0];
-  const marks = createProcessorMarks(
-    hardware,
-    played.map((result) => result.hardware),
-  );
+  const { commit } = whole[0];
+  const checked = versionAt(commit);
   const countPassed = (some: readonly StoredResult[]) => `${some.filter(({ ok }) => ok).length} of ${some.length}`;
   const single = played.filter((result) => result.commit !== commit);
   const open = scenarios.length - played.length;
   const introduction = [
+    `These tables come from the last release check, which ran on Nonet ${checked}.`,
+    ...(checked === version ? [] : [`**The check has not run on ${version} yet.**`]),
     size,
-    `Its last whole run passed ${countPassed(whole)} scenarios at commit \`${commit}\`, on ${hardware}.`,
+    `In the last release check, ${countPassed(whole)} scenarios passed.`,
     ...(single.length === 0
       ? []
-      : [`Of the scenarios that ran separately, at other commits, ${countPassed(single)} passed.`]),
-    ...(open === 0 ? [] : [`${open} ${open === 1 ? "has" : "have"} no result yet.`]),
-    ...marks.legend,
+      : [
+          `The tables also include scenarios that ran separately, on other builds of Nonet; ${countPassed(single)} passed.`,
+        ]),
+    ...(open === 0 ? [] : [`${open} ${open === 1 ? "scenario has" : "scenarios have"} no result yet.`]),
   ];
 
   const formatTable = (title: string, lines: readonly (readonly string[])[]) =>
     lines.length === 0 ? [] : [`### ${title}`, markdownTable([["event", "measured"], ...lines])];
   const buildLines = Object.entries(builds).flatMap(([name, happens]) => {
     const result = results[name];
-    return result?.ok === true ? [[happens, `${result.seconds} s in all${marks.markOf(result.hardware)}`]] : [];
+    return result?.ok === true ? [[happens, `${result.seconds} s in total${marks.markOf(result.hardware)}`]] : [];
   });
   const tables = sections.flatMap((section) => {
     const lines = section.scenarios.flatMap(({ name, happens }) => {
@@ -57,5 +74,5 @@ export function formatReleaseTables(results: StoredResults): string {
     });
     return formatTable(section.title, lines);
   });
-  return [introduction.join("\n"), ...formatTable("First build", buildLines), ...tables].join("\n\n");
+  return [introduction.join("\n"), marks.legend, ...formatTable("First build", buildLines), ...tables].join("\n\n");
 }
