@@ -85,12 +85,11 @@ export const SafeApiUrl = ApiUrl.refine(
 /** All environment variables, also those that are read elsewhere. */
 export const Environment = z.object({
   LINODE_TOKEN: Token.meta({
-    description: "Linode token; `nonet doctor` names the [scopes](reference/security.md#secrets) it lacks.",
+    description: "Linode token; `nonet doctor` names the [scopes](reference/security.md#tokens) it lacks.",
     examples: ["0123456789abcdef…"],
   }).optional(),
   LINODE_FENCE_TOKEN: Token.meta({
-    description:
-      "Linode token with which databases and storage [switch each other off](reference/security.md#secrets).",
+    description: "Linode token with which databases and storage [switch each other off](reference/security.md#tokens).",
     examples: ["fedcba9876543210…"],
   }).optional(),
   LINODE_API_URL: ApiUrl.default("https://api.linode.com").describe("Another API, such as the lab's."),

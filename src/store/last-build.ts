@@ -1,3 +1,4 @@
+import { packagePath } from "#core/command/command-line.ts";
 import { qualifyName } from "#core/command/built-in-names.ts";
 import { OpsError } from "#core/util/errors.ts";
 import { joinWithAnd } from "#core/util/format.ts";
@@ -47,7 +48,7 @@ export function refuseOutdatedClusters(clusters: readonly string[]): void {
       `Only a version of Nonet before ${oldestSupported} has built ${joinWithAnd(clusters)}, and this version cannot change such nodes. ` +
       `Install Nonet ${oldestSupported}, run ${builds} with it, and then update to this version.`,
     state: "This version has changed no node.",
-    hint: "The page “Upgrading” of the manual has the commands.",
+    hint: `“Upgrading from 0.3.0 or older” in ${packagePath("CHANGELOG.md")} has the commands.`,
   });
 }
 

@@ -194,7 +194,7 @@ const BlueprintKeys = z.strictObject({
   files: z
     .array(SftpUser)
     .default([])
-    .describe("People who may bring and fetch files of all `sites` [by SFTP](sites/sftp.md#files-by-sftp).")
+    .describe("People who may bring and fetch files of all `sites` [by SFTP](sites/sftp.md).")
     .meta({ examples: [[{ ...sftpUserExample, until: "2030-01-01T00:00:00Z" }]] }),
   zones: Domains.optional().meta({
     description:

@@ -190,7 +190,7 @@ export const HostedSite = z.strictObject({
     .default([])
     .meta({
       title: "SFTP keys",
-      description: "Who may upload files [by SFTP](sites/sftp.md#files-by-sftp). They get no shell.",
+      description: "Who may upload files [by SFTP](sites/sftp.md). They get no shell.",
       examples: [[sftpUserExample]],
     }),
   storageMb: z
@@ -201,7 +201,7 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "storage quota",
       description:
-        "Its quota in MB [on the shared storage](sites/files.md#room-on-the-storage). Default: the space that other sites leave free, minus a tenth.",
+        "Its quota in MB [on the shared storage](sites/files.md#storage-space-and-quotas). Default: the space that other sites leave free, minus a tenth.",
       examples: [10_240],
     }),
   check: z
@@ -259,7 +259,7 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "number of PHP workers",
       description:
-        "How many of its pages each web server computes at once. Default: [by the machine's size](sites/php.md#workers).",
+        "How many of its pages each web server computes at once. Default: [by the machine's size](sites/php.md#php-workers).",
       examples: [20],
     }),
   mail: SiteMail.optional().describe("Sender and limit of its [mail](sites/mail.md#mail)."),

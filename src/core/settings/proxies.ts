@@ -31,7 +31,7 @@ export const TrustedProxies = z
   .optional()
   .meta({
     description:
-      "[Proxies in front of it](sites/proxies.md#behind-a-proxy), such as `cloudflare`, addresses or networks. " +
+      "[Proxies in front of it](sites/proxies.md), such as `cloudflare`, addresses or networks. " +
       "They may name a visitor's address.",
     examples: [[cloudflare]],
   });

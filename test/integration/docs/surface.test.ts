@@ -39,7 +39,7 @@ test("nothing that the manual shows is lost unannounced, and `npm run docs` has 
   const recorded = await readFile(path, "utf8");
   const entries = [...listDeclared(), ...listExports(repository), ...served, ...shapes, ...listErrorShape()];
   const read = (file: string) => readFile(join(repository, file), "utf8");
-  const files = (await Array.fromAsync(glob(["*.md", "docs/*.md"], { cwd: repository }))).filter(isUserPage);
+  const files = (await Array.fromAsync(glob(["*.md", "docs/**/*.md"], { cwd: repository }))).filter(isUserPage);
   const isShown = createIsShown(
     new Map(await Promise.all(files.map(async (file) => [file, await read(file)] as const))),
   );
