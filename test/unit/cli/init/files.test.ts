@@ -48,7 +48,9 @@ describe("the configuration file", () => {
     writeFileSync(path, "clusters: [");
     await expect(open()).rejects.toThrow(`${path}, line 1: it is not YAML`);
     writeFileSync(path, "Clusters: []\n");
-    await expect(open()).rejects.toThrow(/it is understood, but not written as in \/.*docs\/configuration\.md/);
+    await expect(open()).rejects.toThrow(
+      /it is understood, but not written as in \/.*docs\/reference\/configuration\.md/,
+    );
   });
 });
 
