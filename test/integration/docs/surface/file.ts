@@ -1,7 +1,7 @@
 import { namesOf } from "./names.ts";
 import { listUnannounced } from "./removals.ts";
 
-const heading = `# What the manual of Nonet shows; scripts.md explains it.
+const heading = `# What the manual of Nonet shows; reference/scripting.md explains it.
 # "npm run docs" adds entries, and removes only those that CHANGELOG.md names under "Removed".`;
 
 /** The entries in a text of the file. */
