@@ -80,7 +80,7 @@ In a shell, \`nonet cluster status prod\` runs one command, in the bot that is r
 (in a clone: \`bin/nonet\`). \`--yes\` also approves the plan, \`--as USER\` tries the rights of
 another user of this machine, and \`--help\` explains the command. \`--json\` prints one line of JSON with the whole answer:
 \`ok\`, \`verdict\`, \`table\`, \`text\`, \`diff\` and the command's own data; after an error, \`failure\` with its \`code\`.
-[Scripts](reference/scripting.md) says what they can rely on.
+[Scripts](scripting.md) says what they can rely on.
 
 | exit code | means                                                        |
 | --------- | ------------------------------------------------------------ |
@@ -88,9 +88,9 @@ another user of this machine, and \`--help\` explains the command. \`--json\` pr
 | 1         | it failed or was refused, or the result is not ok            |
 | 2         | Nonet was called wrongly: an unknown program, option or word |
 
-The risk of a plan decides [who approves it](bot/access.md#approvals). A plan without changes needs no approval.
+The risk of a plan decides [who approves it](../bot/access.md#approvals). A plan without changes needs no approval.
 
-A command with a plan also takes \`at=TIME\`, to be [approved now and run later](bot/scheduled-runs.md#approve-now-run-later):
+A command with a plan also takes \`at=TIME\`, to be [approved now and run later](../bot/scheduled-runs.md#approve-now-run-later):
 \`at=02:00\`, \`at=tonight\`, \`at="sun 03:00 CET"\`, \`at="2027-01-05 02:00"\`, \`at="in 2 hours"\`. Dates, weekdays and zones are
 written as for a restore. At the end of a line, \`at=\` can be left out:
 

@@ -31,20 +31,20 @@ export const variables = (): Setting[] => settingsBelow(schemaOf(Environment));
 export function configPage(): string {
   const sections = fileSections().map((section) => {
     const { path, description, example = null, keys } = section;
-    const rows = (keys.length === 0 ? [section] : keys).map((key) => [...rowOf(key), key.description]);
+    const rows = (keys.length === 0 ? [section] : keys).map((key) => [...rowOf(key), relink(key.description)]);
     const table = markdownTable([["key", "type", "default", "meaning"], ...rows]);
     const yaml = `\`\`\`yaml\n${yamlOf({ [path]: example })}\`\`\``;
-    return [`### ${path}`, ...(keys.length === 0 ? [] : [description]), yaml, table].join("\n\n");
+    return [`### ${path}`, ...(keys.length === 0 ? [] : [relink(description)]), yaml, table].join("\n\n");
   });
   const rows = variables().map((one) => [
     ...rowOf(one),
     one.example === undefined ? "" : code(one.example),
-    one.description,
+    relink(one.description),
   ]);
   const files = Object.entries(credentials).map(([file, variable]) => [code(file), code(variable)]);
   return `# Configuration
 
-Nonet reads \`nonet.yaml\` and the environment. [nonet.example.yaml](../nonet.example.yaml) is a file to begin with. Secrets
+Nonet reads \`nonet.yaml\` and the environment. [nonet.example.yaml](../../nonet.example.yaml) is a file to begin with. Secrets
 belong into the environment: into a file \`.env\` in the folder where Nonet starts (mode 0600), or into systemd credentials.
 In \`.env\`, put a value with \`#\` in quotes, and a space before a comment. \`MAIL_PASSWORD=a#b\` is refused.
 An empty variable counts as not set. A variable of the shell overrides the one in \`.env\`. Every mistake is reported with its line and
@@ -69,7 +69,7 @@ ${sections.join("\n\n")}
 
 ${markdownTable([["variable", "type", "default", "example", "meaning"], ...rows])}
 
-The [lab](../packages/lab/README.md#variables) has variables of its own.
+The [lab](../../packages/lab/README.md#variables) has variables of its own.
 
 ### Credentials
 
@@ -78,6 +78,9 @@ Instead of a variable, systemd can hand over a credential (\`LoadCredential\`):
 ${markdownTable([["credential", "variable"], ...files, [code("nonet-key"), code("NONET_KEY")]])}
 `;
 }
+
+/** Descriptions link to other pages by their path below `docs`, and this page is one folder deeper. */
+const relink = (description: string): string => description.replaceAll(/\]\((?!#|\w+:)/g, "](../");
 
 const rowOf = ({ path, type, fallback }: Setting): string[] => [code(path), type, fallback];
 

@@ -22,9 +22,6 @@ export function linksIn(text: string): string[] {
     .filter((target) => !/^\w+:/.test(target));
 }
 
-/** For a generated page in `docs/reference`. Descriptions in the code link to other pages by their path below `docs`. */
-export const relinkForReference = (page: string): string => page.replaceAll(/\]\((?!#|\w+:)/g, "](../");
-
 /** Whether the file of a link exists and, where it names a heading, that as well. */
 export async function leadsSomewhere({
   path,

@@ -12,7 +12,7 @@ const momentName = /^(at|since|seen|asked|onsets|lastRunEnd)$|[a-z](At|Since)$/;
 const earliestMoment = Date.UTC(2001, 0);
 
 /** Returns a copy of plain JSON in which all moments are later by so many milliseconds. */
-export function moveMoments<T>(value: T, byMs: number, isMoment = false): T {
+function moveMoments<T>(value: T, byMs: number, isMoment = false): T {
   if (typeof value === "number") return (isMoment && value >= earliestMoment ? value + byMs : value) as T;
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map((item: unknown) => moveMoments(item, byMs, isMoment)) as T;

@@ -17,7 +17,8 @@ export function followRounds({ metricHistory, monitor }: State) {
     ended.emit("round", round);
   };
   return {
-    onRound: (listener: (round: CheckRound) => Promise<void>) => void ended.on("round", listener),
+    onRound: (listener: (round: CheckRound) => Promise<void>) =>
+      void ended.on("round", (round: CheckRound) => void listener(round)),
     /** @throws when monitoring has stood still for five minutes */
     async waitForNext(): Promise<CheckRound> {
       const [round] = await once(ended, "round", { signal: AbortSignal.timeout(300_000) });

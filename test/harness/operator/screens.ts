@@ -2,7 +2,7 @@ import { submit } from "#chat/console/client.ts";
 import { machineOwner } from "#config/state-dir.ts";
 import { plainText } from "#core/util/text.ts";
 
-export type Level = "healthy" | "unknown" | "warning" | "critical";
+type Level = "healthy" | "unknown" | "warning" | "critical";
 
 /** What one screen outside the channel says about the cluster. What it does not show is left out. */
 export interface Screen {

@@ -12,7 +12,7 @@ import { flowTable } from "#scripts/docs/flows-page.ts";
 import { altText } from "#render/pictures/draw.ts";
 import { drawings } from "#test/harness/chat/sample-pictures.ts";
 import { repository } from "#scripts/docs/page-files.ts";
-import { leadsSomewhere, linksIn, readPages, relinkForReference } from "#scripts/docs/pages.ts";
+import { leadsSomewhere, linksIn, readPages } from "#scripts/docs/pages.ts";
 
 // `npm run docs` writes them.
 it("the page about flows is current", async () => {
@@ -20,7 +20,7 @@ it("the page about flows is current", async () => {
 });
 
 it("the page about the configuration is current", async () => {
-  await expect(relinkForReference(configPage())).toMatchFileSnapshot("../../../docs/reference/configuration.md");
+  await expect(configPage()).toMatchFileSnapshot("../../../docs/reference/configuration.md");
 });
 
 it("the schema for editors is current", async () => {
@@ -28,9 +28,7 @@ it("the schema for editors is current", async () => {
 });
 
 it("the page about commands is current", async () => {
-  await expect(relinkForReference(commandsPage(await openRegistry(null)))).toMatchFileSnapshot(
-    "../../../docs/reference/commands.md",
-  );
+  await expect(commandsPage(await openRegistry(null))).toMatchFileSnapshot("../../../docs/reference/commands.md");
 });
 
 it("the manifests of the Slack app are current", async () => {

@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
 import { createProcessorMarks } from "#scripts/docs/processor-marks.ts";
 import { formatReleaseTables, listHardware } from "#scripts/docs/release-tables.ts";
-import type { StoredResults } from "#test/scenarios/runner/results.ts";
 
 const whole = { ok: true, commit: "aaaa1111", hardware: "2 × Fast, 24 GiB", at: "2027-01-04T12:00:00Z", seconds: 90 };
 
-const format = (results: StoredResults, version = "1.0.0") =>
+const format = (results: Parameters<typeof listHardware>[0], version = "1.0.0") =>
   formatReleaseTables(results, {
     marks: createProcessorMarks(listHardware(results)),
     version,
