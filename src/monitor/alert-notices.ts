@@ -10,7 +10,7 @@ import type { IncidentCard } from "./incident-card.ts";
 import { describeVisitorImpact } from "./visitor-impact.ts";
 import type { NoticeResolution, NoticeInput, Severity } from "#core/monitoring/notice.ts";
 import { joinWithOr, formatDuration } from "#core/util/format.ts";
-import { compose } from "#core/util/text.ts";
+import { joinText, compose } from "#core/util/text.ts";
 import { asTime } from "#core/util/spans.ts";
 import { describeHolder, movedTitle, type PlannedMove } from "#cluster/health/alerts/role-locations.ts";
 
@@ -27,7 +27,7 @@ export function alertNotice(cluster: string, card: IncidentCard, since: number, 
     severity,
     cluster,
     title: `${cluster}: ${title}`,
-    text,
+    text: joinText([text, severity !== "critical" && card.paging]),
     facts: [
       ...facts,
       ...writeCardParts({ headline, visitors: impact, level, diff: diff.join("\n") }),

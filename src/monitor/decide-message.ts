@@ -114,11 +114,11 @@ function findOwnUrgency(
 
 /** `gist` covers what must be shown at once when it changes, and `hash` all that the card says. */
 export function fingerprintCard(card: IncidentCard): { readonly gist: string; readonly hash: string } {
-  const { kind, title, impact, text, diff, next, more = [], facts = [], wait, elsewhere } = card;
+  const { kind, title, impact, text, paging, diff, next, more = [], facts = [], wait, elsewhere } = card;
   // The values of facts are kept up to date only where people decide by them whether to go on waiting.
   const shown = wait === null && kind !== "region" ? facts.map(([name]) => name) : facts;
   return {
     gist: JSON.stringify([wait, next?.command, impact, elsewhere, ...more.map(({ command }) => command)]),
-    hash: sha256(JSON.stringify([title, impact, text, diff, next?.command, shown])).slice(0, 12),
+    hash: sha256(JSON.stringify([title, impact, text, paging, diff, next?.command, shown])).slice(0, 12),
   };
 }

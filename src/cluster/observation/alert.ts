@@ -22,6 +22,8 @@ export interface Alert extends AlertSubject, OwnWording {
   readonly title: string;
   /** Impact and next step, one or two sentences. */
   readonly text: Text;
+  /** A sentence that says when people will be paged. A card that is already critical leaves it out. */
+  readonly paging?: string;
   readonly facts?: readonly (readonly [name: string, value: Text])[];
   /** The lines of a diff, in the format of `Card.diff`. */
   readonly diff?: readonly string[];

@@ -57,3 +57,18 @@ test("once the new fault is repaired, the card leads with what is left", async (
   const cards = await play(cutPower("db2"), combine(cutPower("db2"), faults.firewall), cutPower("db2"));
   expect(cards.at(-1)).toEqual(["prod: db2 is offline at Linode", "Rejoin db2"]);
 });
+
+test("only a card that has paged nobody says when people will be paged", async () => {
+  const stage = await createAlertStage(store);
+  cutPower("db2")(stage);
+  const [warning] = await stage.look(3);
+  expect(warning?.text).toContain("People are called");
+  const other = await createAlertStage(store);
+  faults.firewall(other);
+  await other.look(3);
+  cutPower("db2")(other);
+  expect((await other.look(3)).at(-1)).toMatchObject({
+    severity: "critical",
+    text: "db1 runs the pair alone. Another failure would cause an outage.",
+  });
+});

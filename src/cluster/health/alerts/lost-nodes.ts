@@ -84,7 +84,7 @@ function canWait(
   return isInTime && now < Math.max(unservedSince + doubtMs, node.role === "web" ? 0 : offSince + takeoverMs);
 }
 
-/** Sets the severity of a lost node's own alert. While paging can wait, its text says when people will be paged. */
+/** Sets the severity of a lost node's own alert. While paging can wait, it says when people will be paged. */
 function weighOwnAlert(
   alert: Alert,
   observation: ClusterObservation,
@@ -98,7 +98,7 @@ function weighOwnAlert(
     return {
       ...alert,
       severity: "warning",
-      text: compose`${alert.text} People are called if an outage lasts, or if ${node.name} is still away ${until}.`,
+      paging: `People are called if an outage lasts, or if ${node.name} is still away ${until}.`,
     };
   }
   const isSeen = queryWitnesses(observation, { node }).isSeen === true;
