@@ -5,7 +5,7 @@ import { findWait, type RoleWait } from "#cluster/health/alerts/waits.ts";
 import { findWording } from "#cluster/observation/alert-wording.ts";
 import { fitsPhone } from "#core/cards/title-width.ts";
 import type { ClusterObservation } from "#cluster/observation/observation.ts";
-import { findScope } from "#core/monitoring/alert-kinds.ts";
+import { findScope, hasTrait } from "#core/monitoring/alert-kinds.ts";
 import { nameSome, pluralize } from "#core/util/format.ts";
 import { findMostPressing, listButtons } from "./card-buttons.ts";
 import { chooseLead } from "./card-lead.ts";
@@ -65,8 +65,9 @@ export function describeIncident(
   const { name } = observation.cluster.blueprint;
   const withDiff = unrelated.filter(({ diff }) => diff !== undefined);
   const pressing = load ?? findMostPressing(observation, alerts, wait);
-  // The results of a fault end with its repair.
-  const faults = [...new Set([pressing, lead, ...unrelated, ...alike])].filter(
+  // While the role is still recovering, it is too early to say what stays broken.
+  const lasting = wait === undefined ? results.filter((alert) => hasTrait(alert, "outlastsCause")) : [];
+  const faults = [...new Set([pressing, lead, ...unrelated, ...lasting, ...alike])].filter(
     (alert) => alert === pressing || (load === undefined && listCauses(alert, alerts, "passes").length === 0),
   );
   // Beside a drained standby, people choose which of the two nodes they bring back.

@@ -2,7 +2,7 @@ import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { combine, cutPower, takeOver } from "#test/harness/alerts/role-faults.ts";
+import { combine, cutPower, setUnit, takeOver } from "#test/harness/alerts/role-faults.ts";
 import { faults } from "#test/harness/alerts/scenes.ts";
 import { createAlertStage, type Fault } from "#test/harness/alerts/stage.ts";
 import { noticeCard } from "#core/cards/notice-card.ts";
@@ -71,4 +71,9 @@ test("only a card that has paged nobody says when people will be paged", async (
     severity: "critical",
     text: "db1 runs the pair alone. Another failure would cause an outage.",
   });
+});
+
+test("replication that has stopped beside Pacemaker has its button too", async () => {
+  const cards = await play(combine(setUnit("db2", "pacemaker", "inactive"), faults["database replication"]));
+  expect(cards.at(-1)).toEqual(["prod: pacemaker does not run on db2", "Repair prod", "Repair the standby"]);
 });

@@ -81,6 +81,7 @@ export const databaseAlerts = {
     allClear: "{node} replicates again",
     evidence: allSources,
     repair: { trouble: "unequal", of: "standby" },
+    traits: ["outlastsCause"],
   },
   "database filtered": {
     key: "database filtered {node}",

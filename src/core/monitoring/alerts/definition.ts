@@ -137,6 +137,8 @@ export type AlertTrait =
   | "diskTrouble"
   /** Its repair also works while another node is down, so its button need not wait for that node. */
   | "repairedAlone"
+  /** What has stopped may stay so after its cause is repaired, so it keeps its button on the card of that cause. */
+  | "outlastsCause"
   /** A full disk often causes it, so the disks are checked as soon as it begins or ends. */
   | "signOfFullDisk"
   /** Nagios has found it, and Nonet only passes it on. */

@@ -50,7 +50,7 @@ export const nodeAlerts = {
     forCustomers: "had a service that was not running",
     repair: { trouble: "different" },
     precedence: 14,
-    traits: ["nodeFault", "signOfFullDisk"],
+    traits: ["outlastsCause", "nodeFault", "signOfFullDisk"],
   },
   "node out": {
     key: "node {node} out",
