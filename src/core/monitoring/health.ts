@@ -127,9 +127,8 @@ const isOverruled = ({ key }: ActiveAlert, observation: Observation | undefined)
 /** Lists each fault once, also if it is both an alert and an observed problem. Its alert then gives the level and the words. */
 function mergeConcerns(alerts: readonly ActiveAlert[], problems: readonly ObservedProblem[]): Concern[] {
   const concerns = new Map(alerts.map((alert) => [alert.key, toConcern(alert)]));
-  const keysByTitle = new Map(alerts.map(({ title, key }) => [title, key]));
   for (const { level, text, alertKey, nodes, site, condition } of problems) {
-    const id = alertKey !== undefined && concerns.has(alertKey) ? alertKey : (keysByTitle.get(text) ?? text);
+    const id = alertKey !== undefined && concerns.has(alertKey) ? alertKey : text;
     const known = concerns.get(id) ?? { reason: { level, text, alertKey: null, since: null }, nodes: [], site };
     concerns.set(id, {
       reason: { ...known.reason, ...(condition !== undefined && { condition }) },

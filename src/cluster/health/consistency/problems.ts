@@ -1,5 +1,6 @@
 import type { Finding } from "#cluster/observation/finding.ts";
 import type { ClusterObservation, ConsistencyRow } from "#cluster/observation/observation.ts";
+import { identifyAlert } from "#core/monitoring/alert-kinds.ts";
 import type { ObservedProblem } from "#core/monitoring/observation.ts";
 import { checkConsistency, checkObservedDisks } from "../alerts/consistency.ts";
 
@@ -28,12 +29,15 @@ function toProblem(
   criticalKeys: ReadonlySet<string>,
 ): ObservedProblem {
   const isCritical = level === "split" || subject?.kind === "region" || criticalKeys.has(subject?.key ?? "");
+  // A machine that is off raises no alert of its own: monitoring reports its node as gone.
+  const isOff = subject?.kind === "node machine";
+  const alert = isOff ? identifyAlert("node gone", { node: subject.node ?? "" }) : subject;
   return {
     level: level === "unknown" ? "unknown" : isCritical ? "critical" : "warning",
     text: message,
     nodes: subject?.node === undefined ? nodes : [subject.node, ...nodes],
-    ...(subject !== undefined && { alertKey: subject.key }),
+    ...(alert !== undefined && { alertKey: alert.key }),
     ...(level === "split" && { condition: "split" }),
-    ...(subject?.kind === "node machine" && { condition: "down" }),
+    ...(isOff && { condition: "down" }),
   };
 }

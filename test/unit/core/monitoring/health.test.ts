@@ -53,7 +53,7 @@ test("a fault that is both seen and alerted is one reason, with the level of its
   const gone = anAlert("node db2 gone", "warning", "db2 is offline at Linode");
   const lag = anAlert("database lag db1", "warning", "db1 has 70 s of replication lag");
   const problems: ObservedProblem[] = [
-    { level: "critical", text: gone.title, nodes: ["db2"], alertKey: "node db2 machine", condition: "down" },
+    { level: "critical", text: "db2 is stopped at Linode", nodes: ["db2"], alertKey: gone.key, condition: "down" },
     { level: "critical", text: "db1 has 80 s of replication lag", nodes: ["db1"], alertKey: lag.key },
     { level: "unknown", text: "Linode does not answer", nodes: ["lb1"] },
     { level: "unknown", text: "Linode does not answer", nodes: ["lb2"] },

@@ -1,10 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { matchesKeyPrefix } from "#core/monitoring/monitoring.ts";
+import { listObservedProblems } from "#cluster/health/consistency/problems.ts";
+import { clusterConsistency } from "#cluster/health/consistency/rows.ts";
 import type { QuorumState } from "#cluster/pair/ops/facts/quorum.ts";
 import { watchedNodes, type WatchedNodes } from "#test/harness/bot/monitored-nodes.ts";
 
-import { cluster, faults, found, judge, keysOf, without } from "./evaluate.ts";
+import { cluster, faults, found, judge, keysOf, seenAt, without } from "./evaluate.ts";
 
 it("a healthy cluster has no concern, and nothing of it is unknown", async () => {
   expect(await judge(watchedNodes(cluster))).toEqual({ alerts: [], unknown: [] });
@@ -37,6 +39,14 @@ describe("a node that does not answer", () => {
       nodes.machines.set("db2", "offline");
     });
     expect(alerts).toMatchObject([{ key: "node db2 gone", title: "db2 is offline at Linode", confirmations: 1 }]);
+  });
+  it("is reported by /cluster status under the key of its alert, so that the fault is listed once", async () => {
+    const nodes = watchedNodes(cluster);
+    dead("db2")(nodes);
+    nodes.machines.set("db2", "offline");
+    const observation = await seenAt(nodes);
+    const [first] = listObservedProblems(observation, clusterConsistency(observation));
+    expect(first).toMatchObject({ text: "db2 is offline at Linode", alertKey: "node db2 gone", condition: "down" });
   });
   it("may only be slow while its pair sees it", async () => {
     expect(await found(dead("nfs1"))).toMatchObject([{ key: "node nfs1 gone", severity: "warning", confirmations: 4 }]);
