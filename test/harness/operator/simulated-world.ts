@@ -4,7 +4,7 @@ import type { NodeAccess } from "#bot/bot.ts";
 import type { Cloud } from "#core/cluster/cloud.ts";
 import { isDrained, isLeftOut, pairRoles, type Node } from "#core/cluster/cluster.ts";
 import { systemClock } from "#engine/clock.ts";
-import { activeNodeOf } from "#sim/cluster-state.ts";
+import { activeNodeOf, isRunning } from "#sim/cluster-state.ts";
 import { placeRoles, undoByBoot } from "#sim/faults.ts";
 import { requestPages } from "#sim/requests.ts";
 import type { State } from "#store/state.ts";
@@ -96,7 +96,11 @@ export function createWorld(machines: SimulatedMachines) {
     const pages = requestPages(simulated, "192.0.2.1", { url: `https://${floating.lb.address}/`, times: 2 });
     const isServed = pages.every(({ status }) => status === 200);
     const region = simulated.cluster.blueprint.regions.cluster;
-    const active = pairRoles.flatMap((role) => activeNodeOf(simulated, role) ?? []);
+    const active = pairRoles.flatMap((role) => {
+      const node = activeNodeOf(simulated, role);
+      // Pacemaker gives the public address only to a load balancer whose nginx runs.
+      return node === undefined || (role === "lb" && !isRunning(simulated, node, "nginx")) ? [] : [node];
+    });
     if (nodes.some(({ linodeId }) => machines.cutOff.has(linodeId)))
       return { isServed, active, off: [region], wrong: [`lose-region ${region}`] };
     const known = Object.entries(nodeFaults);
