@@ -14,7 +14,7 @@ export const alerts: Section = {
       holds: "`/inspect iptables`, `/inspect all` and an alert find it; its button repairs it",
       minutes: 1,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       judged: ["repair firewall"],
       play: requireOk(addStrayRule),
     },

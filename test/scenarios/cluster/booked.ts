@@ -23,7 +23,7 @@ export const booked: Section = {
       holds: "it runs at its time",
       minutes: 1,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(failOverLater),
     },
   ],

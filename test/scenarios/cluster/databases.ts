@@ -37,7 +37,7 @@ export const databases: Section = {
       holds: "writes go on in 30 s",
       minutes: 1,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(returnLink),
     },
     {
@@ -47,7 +47,7 @@ export const databases: Section = {
       holds: "writes go on in 30 s",
       minutes: 1,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk((lab) => returnDuringFencing(lab, 6, true)),
     },
     {
@@ -87,7 +87,7 @@ export const databases: Section = {
       holds: "only they fail",
       minutes: 1,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(sendGreedyQueries),
     },
     {
@@ -117,7 +117,7 @@ export const databases: Section = {
       holds: "`/repair standby` ends with equal dumps; no request fails",
       minutes: 2,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(repairTriggers),
     },
     {

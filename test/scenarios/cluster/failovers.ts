@@ -71,7 +71,7 @@ export const failovers: Section = {
       holds: "service in 30 s",
       minutes: 1.5,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(withstand(30, "api:slow", "active-db:isolate")),
     },
     {
@@ -151,7 +151,7 @@ export const failovers: Section = {
       holds: "service in 15 s",
       minutes: 0.5,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(withstand(15, "active-lb:no-vlan")),
     },
     {

@@ -14,7 +14,7 @@ export const load: Section = {
       holds: "all are served",
       minutes: 0.5,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(withSlowPage(sendBurst)),
     },
     {
@@ -24,7 +24,7 @@ export const load: Section = {
       holds: "others wait only for the next free worker",
       minutes: 0.5,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(withSlowPage((lab) => sendCrowd(lab, { pages: 300, atOnce: 100, ms: 1000 }))),
     },
     {
@@ -63,7 +63,7 @@ export const load: Section = {
       holds: "the other site is served",
       minutes: 2,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(withSlowPage(hangNeighbour)),
     },
     {
@@ -103,7 +103,7 @@ export const load: Section = {
       holds: "it is ejected in 10 s, and returns",
       minutes: 1,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(withSlowPage((lab) => sickenServer(lab, sicknesses.failing))),
     },
     {

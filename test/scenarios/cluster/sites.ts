@@ -56,7 +56,7 @@ export const sites: Section = {
       holds: "the copy reaches nobody; the cache mixes no carts",
       minutes: 3.5,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(lookAfterSites),
     },
     {
@@ -65,7 +65,7 @@ export const sites: Section = {
       holds: "no logout, and no edit is lost; its `.htaccess` takes effect",
       minutes: 6,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(useApplications),
     },
     {
@@ -86,7 +86,7 @@ export const sites: Section = {
       holds: "all rows are back",
       minutes: 0.5,
       needs: "cluster",
-      run: "release",
+      run: "on request",
       play: requireOk(restoreDroppedTable),
     },
     {

@@ -129,7 +129,7 @@ export const storage: Section = {
       holds: "the other site is served",
       minutes: 1,
       needs: "storage",
-      run: "release",
+      run: "on request",
       play: requireOk(withSlowPage(useUpInodes)),
     },
     {

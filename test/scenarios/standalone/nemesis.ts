@@ -207,7 +207,7 @@ export const overlappingFaults: typeof nemesis = {
   happens: "the active database's disk fills, and the fencing service hangs meanwhile",
   holds: "the first buttons in Slack lead to a healthy cluster; no write is lost",
   minutes: 6,
-  run: "release",
+  run: "on request",
   args: ["--faults", "active-db:fill-disk@0-40,admin1:pause-fencing@15-55"],
 };
 

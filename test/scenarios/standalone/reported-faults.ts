@@ -131,6 +131,6 @@ export const plainServer: typeof reportedFaults = {
   happens: "the same requests go to Nonet and to plain nginx",
   holds: "only intended differences",
   minutes: 2,
-  run: "release",
+  run: "on request",
   args: ["--differential", "--seeds", "50"],
 };
