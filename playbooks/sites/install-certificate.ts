@@ -37,7 +37,7 @@ export const installCertificate = playbook({
     const ok = missed.length < balancers.length;
     return {
       ok,
-      verdict: `${verdict}, but not ${joinWithAnd(missed)}, which gets them later`,
+      verdict: `${verdict}, but not ${joinWithAnd(missed)}, which will get them later`,
       next: ok ? [] : [{ command: `/cluster status ${name}`, label: "Show status" }],
     };
   },

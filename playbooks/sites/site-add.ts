@@ -48,7 +48,7 @@ function listFurtherChanges(planned: readonly PlannedChange[], others: readonly 
 }
 
 const describeInheritance = ({ cluster, site, domain }: AddInput, left: string): string =>
-  `A former site ${site} has left ${left}, which ${domain} will serve. For an empty site, choose another name. To delete what is left, go on and then run /site remove ${cluster} ${site}.`;
+  `A former site named ${site} left behind ${left}, which ${domain} will serve. For an empty site, choose another name. To delete the old content, continue and then run /site remove ${cluster} ${site}.`;
 
 /** Adds a site with its own user, database and password, and serves its first content. */
 export const siteAdd = playbook({
@@ -93,13 +93,13 @@ export const siteAdd = playbook({
     const summary = joinSentences(
       `Serves ${wanted.domain} on ${blueprint.name} as ${wanted.site}, ${start}`,
       beginsClosed &&
-        `Only its private link leads in until you open it${hasOwnArchive(wanted) ? ", unless the archive has its database" : ""}.`,
+        `Until you open the site, it can be reached only through its private link${hasOwnArchive(wanted) ? ", unless the archive includes the database" : ""}.`,
       first?.sentence,
       mayNeedApache &&
-        "It gets Apache only if the archive has lines in .htaccess that nginx does not follow; otherwise the changes for Apache are left out.",
+        "The site uses Apache only if the archive has .htaccess lines that nginx does not follow; otherwise the Apache changes are skipped.",
       unused.length > 0 && `Adds a DNS record for ${cluster.floating.lb.address} at Linode.`,
       valueIfKnown(dns)?.mail,
-      publicKey !== undefined && `First give the repository this deploy key: ${publicKey}`,
+      publicKey !== undefined && `First add this deploy key to the repository: ${publicKey}`,
       note,
     );
     return {
@@ -166,8 +166,8 @@ function describeUpload(cluster: Cluster, site: HostedSite): string {
   const { blueprint } = cluster;
   const importCommand = `/site import ${blueprint.name} ${site.name} ADDRESS`;
   return listSftpUsers(blueprint, site).length === 0
-    ? `Import them with ${importCommand}. ${describeMissingSftp(cluster)}`
-    : `Upload them to the folder site with ${sftpCommand(cluster, site)}, or with ${importCommand}.`;
+    ? `Import the files with ${importCommand}. ${describeMissingSftp(cluster)}`
+    : `Upload the files to the folder “site” with ${sftpCommand(cluster, site)}, or import them with ${importCommand}.`;
 }
 
 /** Deploys the repository or imports the archive, if the site has either. */

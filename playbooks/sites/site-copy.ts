@@ -31,12 +31,12 @@ const input = z.object({
   mode: z
     .enum(["refresh"])
     .optional()
-    .describe("refresh gives the existing copy today's live data; it keeps its code and password"),
+    .describe("refresh loads the current live data into the existing copy, which keeps its code and password"),
   copy: VersionName.optional()
     .describe("the copy to refresh, if there are several")
     .meta({ examples: ["20261222041530"] }),
   ref: GitRef.optional()
-    .describe("branch, tag or commit that the copy runs; without it, the live code")
+    .describe("branch, tag or commit that the copy runs; defaults to the live code")
     .meta({ examples: ["feature"] }),
   commit: PinnedCommit,
   only: OnlyOption,
@@ -59,7 +59,7 @@ function refuseMixedOptions({ cluster, site, mode, copy, ...ofNewCopy }: Input):
 /** Copies the live site, like an import with a preview: same domain, but its own files and database, and perhaps its own code. */
 export const siteTrialCopy = playbook({
   name: "site copy",
-  summary: "Make or refresh a staging copy of a site, also with a branch; it reaches nothing outside",
+  summary: "Make or refresh an isolated staging copy of a site, optionally running a branch",
   access: "operator",
   hasSecrets: true,
   input,
@@ -86,16 +86,16 @@ export const siteTrialCopy = playbook({
     const further = await findFurtherDatabases(context, cluster, site);
     return {
       summary: joinSentences(
-        `Makes a private copy of the files and the database of ${site.name}, which takes as much space again.`,
+        `Makes a private copy of the files and the database of ${site.name}, which needs as much disk space as the site.`,
         code !== null && `The copy runs ${code.name}.`,
         code?.sentences,
         `The copy is deleted after ${copyLifetimeDays} days unless you ${code === null ? "switch to it" : "deploy to it or refresh it"}.`,
         further.length > 0 &&
-          `It can read the further ${formatDatabases(further)} of the live site, but not write there.`,
+          `The copy has read-only access to the live site's additional ${formatDatabases(further)}.`,
         describeRest(narrowPart(wholeSite, wanted.only)),
       ),
       explanation: [
-        "The copy has a password, runs no jobs or events, sends no mail and reaches no other service.",
+        "The copy has a password, runs no jobs or database events, sends no mail and cannot connect to other services.",
         ...(code?.explanation ?? []),
       ],
       ...(code !== null && { warnings: code.warnings, input: z.json().parse({ ...wanted, commit: code.id }) }),
@@ -138,7 +138,7 @@ export const siteTrialCopy = playbook({
       verdict: `A copy of ${site.name}${code === undefined ? "" : ` with ${nameCopyCode(code)}`} is ready until ${copyStaysUntil(run.services, copyLifetimeDays)}; the live site is unchanged`,
       text: joinLines(
         `Open ${address}`,
-        `Its password: ${showPassword}, only for ${run.actor}.`,
+        `To see its password, run ${showPassword} (only ${run.actor} can).`,
         "A yellow bar marks each page of the copy; without it, you are on the live site.",
         code === undefined
           ? `${listMails} shows its mails, and ${formatImportCommand(cluster, site, next.name)} makes it live.`

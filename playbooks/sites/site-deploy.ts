@@ -28,7 +28,7 @@ export const siteDeploy = playbook({
     cluster: ClusterName,
     site: SiteName,
     ref: GitRef.optional()
-      .describe("branch, tag or commit; without it, that of the site or of the copy")
+      .describe("branch, tag or commit; defaults to the one that the site or the copy is set to")
       .meta({ examples: ["v1.2"] }),
     commit: PinnedCommit,
     hostkey: GitHostKey.optional()
@@ -43,7 +43,7 @@ export const siteDeploy = playbook({
     only: z
       .enum(["settings"])
       .optional()
-      .describe("settings applies the saved .env to the commit that runs, without new code or migrations"),
+      .describe("settings applies the saved .env to the running commit, without new code or migrations"),
   }),
   risk: riskOfLoss("may delete", copyDays.beforeCommands),
   scope: ownSite(),
@@ -89,6 +89,6 @@ function refuseRefWithSettings({ ref, only }: WantedCode): void {
     code: "bad_input",
     message: `only=settings keeps the code as it is, so it cannot deploy ${ref}.`,
     state: "Nothing was changed.",
-    hint: "Leave one of them out. A deploy of new code gets the saved settings too.",
+    hint: "Leave out one of the two options. Deploying new code also applies the saved settings.",
   });
 }

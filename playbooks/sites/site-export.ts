@@ -43,7 +43,7 @@ export const siteExport = playbook({
   input: z.object({ cluster: ClusterName, site: SiteName }),
   risk: "reversible",
   scope: ownSite(),
-  impact: "The site stays live; packing it loads the storage and the database.",
+  impact: "The site stays live; the export adds load on the storage and the database.",
 
   async plan(context, input) {
     const { cluster, site } = await loadSite(context.services, input);
@@ -52,7 +52,7 @@ export const siteExport = playbook({
     const people = listCurrentUsers(cluster.blueprint, site, context.services.clock.now()).map((user) => user.name);
     const who = people.length === 0 ? "whoever gets an SFTP key for it" : joinWithAnd(people);
     return {
-      summary: `Packs files and database of ${site.name} into one archive on the storage. Visitors notice nothing. For 30 days ${who} can download it by SFTP, with all passwords and keys in its settings, such as its .env.`,
+      summary: `Exports the files and database of ${site.name} to one archive on the storage. Visitors notice nothing. For 30 days, ${who} can download it by SFTP. It includes all passwords and keys in the site's settings, such as its .env.`,
       changes: [{ node: "storage", operation: "site", key: site.name, changes }],
     };
   },

@@ -62,7 +62,7 @@ export const FormerAddress = z
   .string()
   .regex(
     /^(?!-)[\p{L}\p{N}_.-]+(?::\d+)?(?:\/[\p{L}\p{N}_.~/-]*)?$/u,
-    "an address is a domain, with the port and the folder if it had them",
+    "an address is the site's former domain, with its port and folder if it had any",
   )
   .describe("former domain of the site, to be replaced with the current one in its data")
   .meta({ examples: ["old.example.org"] });
@@ -76,14 +76,14 @@ const input = z.object({
     .optional()
     .describe("preview shows the new site only to people with its link until you switch"),
   pages: PathInArchive.optional()
-    .describe("folder of the archive with the pages, where several fit")
+    .describe("folder in the archive that holds the site's files, if there are several candidates")
     .meta({ examples: ["homedir/public_html"] }),
   database: PathInArchive.optional()
-    .describe("dump in the archive, where several fit")
+    .describe("database dump in the archive, if there are several candidates")
     .meta({ examples: ["mysql/web12.sql"] }),
   address: FormerAddress.optional(),
   server: ServerOption.optional().describe(
-    "web server of the site from now on; without it, an archive may choose Apache",
+    "web server for the site from now on; if left out, the archive may select Apache",
   ),
   only: OnlyOption,
 });
@@ -160,7 +160,7 @@ async function importWithServer(run: Run, wanted: Input): Promise<HelpfulResult>
 }
 
 const describeRetention = ({ services }: PlanContext): string =>
-  `What it replaces is kept until ${copyStaysUntil(services)}.`;
+  `The replaced data is kept until ${copyStaysUntil(services)}.`;
 
 const listContentChanges = (cluster: Cluster, site: HostedSite, { from }: Input) =>
   siteChanges(cluster, site.name, { field: "content", have: "as it is", want: formatArchiveName(from) });
@@ -197,9 +197,9 @@ function choosePart({ name, part: offered }: SiteVersion, { only, mode }: Input)
     code: "bad_input",
     message: isEmptyPart(part)
       ? `Version ${name} has only ${describePart(offered)}.`
-      : `Version ${name} can only go live; it gets no new preview.`,
+      : `Version ${name} can only be made live; it cannot get a new preview.`,
     state: "Nothing was changed.",
-    hint: `To make that live, leave ${isEmptyPart(part) ? "only=" : "preview"} out.`,
+    hint: `To make it live, repeat the command without “${isEmptyPart(part) ? "only=" : "preview"}”.`,
   });
 }
 
@@ -218,7 +218,7 @@ async function planArchive(
 
   // A plan without changes needs no approval; the run then lists the candidates.
   if (contents !== null && contents.choices.length > 0)
-    return { summary: `${name} has several candidates for the pages or the database.` };
+    return { summary: `${name} has several candidates for the site's files or its database.` };
 
   const part = { database: Boolean(contents?.database), files: source.files !== undefined || Boolean(contents?.site) };
   if (!part.database) await checkRestoreRoom(context, cluster, { site: site.name, countsFiles: false, servers: [] });
@@ -242,7 +242,7 @@ async function planArchive(
   const plan = await addServer(context, cluster, site, choice, {
     summary: `Imports ${name} into ${site.name}. ${description}${lostWrites} ${timing} ${describeRetention(context)}`,
     ...(mode !== "preview" && {
-      impact: `Visitors of ${site.name} get the imported content instead of the current one. ${describeSwitchImpact(part)}`,
+      impact: `Visitors of ${site.name} get the imported content instead of the current content. ${describeSwitchImpact(part)}`,
       losses: listLosses(site.name, part, source.since ?? null),
     }),
     changes: listContentChanges(cluster, site, wanted),
@@ -305,7 +305,7 @@ async function refuseServerOption({ services }: PlanContext, wanted: Input, site
   throw new OpsError({
     code: "bad_site",
     message: `${site.name} has “editable: false” in nonet.yaml, so an import cannot change its server.`,
-    hint: `Set its “server” there, reload Nonet and run /cluster build ${wanted.cluster}. Then import without that option.`,
+    hint: `Set its “server” there, reload Nonet and run /cluster build ${wanted.cluster}. Then import without server=.`,
   });
 }
 
@@ -328,7 +328,7 @@ async function addServer(
     withKeysOf(applied, changed, ["server"]),
   );
   const isOther = nameServer(changed) !== nameServer(site);
-  const live = `The live site gets ${nameServer(changed)} first and keeps it, because previews use the server of their site.`;
+  const live = `The live site switches to ${nameServer(changed)} first and stays on it, because a preview uses the same web server as its site.`;
   const impact = joinSentences(plan.impact, changed.server === "apache" && describeApache(changed), ...effects);
   const back = isOther && `If the live site or the import fails, ${site.name} returns to ${nameServer(site)}.`;
   return {

@@ -26,7 +26,10 @@ import { asDateTime } from "#core/util/spans.ts";
 /** Key of the link that bypasses the pause. */
 function createPass(run: Run): Promise<string> {
   return run.step({ name: "pass", title: "Make a link for the team", value: z.string() }, () =>
-    Promise.resolve({ sentence: "It ends with the pause.", value: crypto.randomUUID().replaceAll("-", "") }),
+    Promise.resolve({
+      sentence: "The link expires when the pause ends.",
+      value: crypto.randomUUID().replaceAll("-", ""),
+    }),
   );
 }
 
@@ -35,16 +38,16 @@ function refuseLaterEnd({ name, pauses }: Blueprint, site: string, key: string):
   if (!isEndless(pauses?.[key])) return;
   throw new OpsError({
     code: "paused_without_end",
-    message: `${site} is paused without an end, and its jobs are stopped.`,
+    message: `${site} is paused indefinitely, and its jobs are stopped.`,
     state: "Nothing was changed.",
-    hint: `To give the pause an end, run /site resume ${name} ${site} first.`,
+    hint: `To set an end time for the pause, run /site resume ${name} ${site} first.`,
   });
 }
 
 /** Has the balancers serve a page in place of a site: for a limited time, or without an end and without its jobs. */
 export const sitePause = playbook({
   name: "site pause",
-  summary: "Show visitors a maintenance page for a while, or suspend a site and its jobs without an end",
+  summary: "Show visitors a maintenance page for a while, or suspend a site and its jobs indefinitely",
   access: "operator",
   input: z.object({ cluster: ClusterName, site: SiteName, duration: PauseDuration, reason: freeText }),
   risk: "outage",
@@ -59,7 +62,7 @@ export const sitePause = playbook({
     if (duration === forever) {
       const jobs = describeStoppedJobs(cluster, key);
       return {
-        summary: `Pauses ${site} until somebody runs /site resume ${name} ${site}. ${jobs.sentence} Visitors read: “${reason}”`,
+        summary: `Pauses ${site} until somebody runs /site resume ${name} ${site}. ${jobs.sentence} Visitors see: “${reason}”`,
         impact: `All visitors of ${joinWithAnd(domains)} get a page that says the site is not available (status 503).`,
         explanation: jobs.explanation,
         changes,
@@ -69,7 +72,7 @@ export const sitePause = playbook({
     refuseLaterEnd(cluster.blueprint, site, key);
     const period = formatDuration(Duration.parse(duration));
     return {
-      summary: `Pauses ${site} for ${period}. Its jobs go on. Visitors read: “${reason}”`,
+      summary: `Pauses ${site} for ${period}. Its jobs keep running. Visitors see: “${reason}”`,
       impact: `All visitors of ${joinWithAnd(domains)} get a maintenance page (status 503).`,
       changes,
     };
@@ -82,7 +85,7 @@ export const sitePause = playbook({
     const hasEnd = duration !== forever;
     const until = hasEnd ? await chooseExpiry(run, duration) : endlessUntil;
     const pass = await createPass(run);
-    const end = hasEnd ? compose`until ${asDateTime(until * 1000)}` : "without an end";
+    const end = hasEnd ? compose`until ${asDateTime(until * 1000)}` : "indefinitely";
     const link = desiredItem(flagFile, { name: flagNames.pass(key, pass), content: "", until });
     const warning = await pauseSites(run, cluster, `Pause ${site}`, [[key, { until, reason }]], [link]);
     const jobs = !hasEnd && (await stopJobs(run, cluster, key));
@@ -93,7 +96,7 @@ export const sitePause = playbook({
       return {
         ok: true,
         verdict: compose`${site} is paused ${end}, and stays closed${hasEnd ? " after that" : ""}`,
-        text: joinLines(jobs, "Only its private link leads in.", warning),
+        text: joinLines(jobs, "It can be reached only through its private link.", warning),
         next: [offerPrivateLink(name, site)],
         data,
       };

@@ -56,9 +56,9 @@ export const siteRemove = playbook({
     const release = await findSiteRelease(context, name, site, []);
     return planRelease(context, release, {
       summary: joinSentences(
-        `Deletes files, database and system user of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. A copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import, and with it its stored settings, SITE_SECRET and APP_KEY. Its options, test copies and earlier releases and versions cannot be restored.`,
+        `Deletes the files, database and system user of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. A copy of its files, database, stored settings, SITE_SECRET and APP_KEY is kept until ${copyStaysUntil(context.services)}, and /site import can restore it. Its options, test copies and earlier releases and versions cannot be restored.`,
         further.length > 0 &&
-          `Also deletes its further ${formatDatabases(further)}; a dump of each stays as long as the copy.`,
+          `Also deletes its additional ${formatDatabases(further)}; a dump of each is kept as long as the copy.`,
         rollout.note,
       ),
       impact: addOutage(rollout, `${wanted} goes offline.`).impact,
@@ -184,7 +184,7 @@ async function deleteData(run: Run, cluster: Cluster, site: string, packed: Pack
     `Its copy ${file} stays until ${copyStaysUntil(run.services)}. To restore the site, add it again with /site add, then run /site import ${name} ${site} ${file}.`,
     describeFurtherDumps(further, file),
     missed &&
-      `A load balancer did not answer. If ${site} was paused, a new site of that name is paused there until the same time.`,
+      `A load balancer did not answer. If ${site} was paused, that load balancer will also pause a new site of the same name until the old pause expires.`,
     remaining.length > 0 &&
       `Nonet has kept the ${formatDatabases(remaining)}, which the copy lacks, and which a new site named ${site} could read.`,
   );

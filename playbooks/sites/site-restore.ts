@@ -49,7 +49,10 @@ const input = z.object({
   cluster: ClusterName,
   site: SiteName,
   time: MomentText,
-  mode: z.enum(["replace"]).optional().describe("replace makes it live at once instead of offering a preview link"),
+  mode: z
+    .enum(["replace"])
+    .optional()
+    .describe("replace makes the restored data live immediately, instead of offering a preview link"),
   table: z
     .string()
     .regex(/^(?!-)[\p{L}\p{N}_$-]{1,64}$/u, "a table has a name like wp_posts")
@@ -93,8 +96,8 @@ const sourcesOf = (wanted: Input): readonly BackupSource[] => (hasTables(wanted)
 /** @throws OpsError `no_backups` */
 async function requireBackups(services: Services, cluster: string): Promise<void> {
   const hint =
-    `/backup enable ${cluster} switches them on. ` +
-    "The state before a deploy or an import is among the copies and versions of the site: " +
+    `/backup enable ${cluster} turns backups on. ` +
+    "The site's copies and versions hold its data from before a deploy or an import: " +
     `see /site status ${cluster}.`;
   await requireBackupAccess(services, cluster, hint);
 }
@@ -140,7 +143,7 @@ export const siteRestore = playbook({
     const isReplaced = wanted.mode === "replace";
     const goingLive =
       isReplaced &&
-      `It goes live as soon as it answers. What it replaces is kept until ${copyStaysUntil(context.services)}.`;
+      `The restored site goes live as soon as it answers. The replaced data is kept until ${copyStaysUntil(context.services)}.`;
     const what = `Restores ${describeSubject(site, wanted)} as it was on ${describeMoment(moment, now)}${isReplaced ? "" : ", as a preview"}.`;
     const change = { field: isReplaced ? "content" : "beside it", have: "as it is", want: nameBackup(wanted, moment) };
     const plan = {
@@ -194,7 +197,7 @@ async function restore(
     if (isEmptyPart(part))
       return {
         ok: false,
-        verdict: `${site.name} had no tables then, so nothing was restored`,
+        verdict: `${site.name} had no tables at that time, so nothing was restored`,
         next: [{ command: `/backup status ${wanted.cluster}`, label: "Show the restore points" }],
       };
     return await replaceSite(run, cluster, site, {
@@ -281,7 +284,7 @@ function describeSubject({ name }: HostedSite, wanted: Input): string {
 
 function describeUnchanged({ source }: HostedSite, wanted: Input): string {
   if (!isWhole(wanted)) return ` ${describeRest(choosePart(wanted))}`;
-  return source === undefined ? "" : " This covers its database and shared folders; its code stays.";
+  return source === undefined ? "" : " This covers its database and shared folders; its code is not changed.";
 }
 
 /** Says which backups the restore uses, as far as the plan can know. */
@@ -291,7 +294,7 @@ function describeSource(ranges: readonly BackupRange[], moment: Moment, isReplac
   const until = Math.min(...ranges.map((range) => range.until ?? 0));
   const last = formatMoment({ ...moment, at: until });
   if (moment.at > until) return `The last backup is from ${last}, so another one is made first.`;
-  return `The backups reach up to ${last}.`;
+  return `The backups cover the time up to ${last}.`;
 }
 
 /**

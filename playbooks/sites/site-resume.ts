@@ -38,7 +38,7 @@ export const siteResume = playbook({
     return {
       summary: joinSentences(`Ends the pause of ${site}.`, jobs),
       explanation: listSentences(
-        jobs === false && "If a failed restore has paused it, its jobs, workers and database events run again too.",
+        jobs === false && "If a failed restore paused the site, its jobs, workers and database events run again too.",
       ),
       changes: planFlagChanges(cluster, site, { field: "paused", have: null, want: "no" }),
     };
@@ -56,13 +56,13 @@ export const siteResume = playbook({
 
 /** Returns a sentence for the result; empty if nothing has waited. A storage that is down does not fail the command. */
 function resumeJobs(run: Run, cluster: Cluster, site: string): Promise<string> {
-  return run.step({ name: "jobs", title: "Start jobs that have waited", value: z.string() }, async (context) => {
+  return run.step({ name: "jobs", title: "Start suspended jobs", value: z.string() }, async (context) => {
     const released = await observeValue(context, () => releaseJobs(context, cluster, site));
     if (!released.known) {
-      const value = `If its jobs were stopped by a pause without an end or by a failed restore, they still are; repeat the command later. ${released.why}`;
+      const value = `If its jobs were stopped by an indefinite pause or a failed restore, they are still stopped; repeat the command later. ${released.why}`;
       return { sentence: value, value };
     }
-    if (!released.value) return { sentence: "None has waited.", value: "" };
+    if (!released.value) return { sentence: "No jobs were suspended.", value: "" };
     const value = "Its jobs, workers and database events run again.";
     return { sentence: value, value, changed: 1 };
   });

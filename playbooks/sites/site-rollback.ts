@@ -78,7 +78,7 @@ const Rollback = z.object({ before: z.string().nullable(), release: z.string() }
 function describeMigrations(migrated: SiteReleases["kept"], copies: readonly string[]): string {
   const oldest = migrated.findLast(({ name }) => copies.includes(nameSafetyCopy(name)));
   if (oldest === undefined) return "Database changes by newer releases are kept.";
-  return `Careful: release ${oldest.name} has changed the database, which stays as it is. The copy made before it is ${nameSafetyCopy(oldest.name)}: /site import restores it, without later writes.`;
+  return `Careful: release ${oldest.name} changed the database, and the rollback does not undo that. /site import can restore ${nameSafetyCopy(oldest.name)}, the copy from before that release, which lacks later writes.`;
 }
 
 /** @throws OpsError `no_such_release` */

@@ -142,7 +142,7 @@ type Effect = (typeof effects)[keyof typeof effects];
 const impacts: Readonly<Record<Effect, string>> = {
   keeps: "The command is declared as reversible, so no copy is made.",
   interrupts: "The command is declared as one that may interrupt the site. No copy is made.",
-  "may delete": "Nonet cannot tell what the command does; the copy can bring back what it deletes.",
+  "may delete": "Nonet cannot tell what the command does; if it deletes data, you can restore the data from the copy.",
 };
 
 /** What a line runs: a program, or the words of a declared command. */
@@ -176,7 +176,7 @@ function findCommand(cluster: string, { name, app, commands }: HostedSite, wante
     code: "no_such_site_command",
     message: `${name} has no command ${wanted}.`,
     state,
-    hint: `Its commands: ${known.join(", ") || "none"}. You can also run ${joinWithOr(programs)} with further words, such as “artisan list”.`,
+    hint: `Its commands: ${known.join(", ") || "none"}. You can also run ${joinWithOr(programs)} with arguments, such as “artisan list”.`,
     next: findNearest(wanted, known).map((label) => ({ command: `/site run ${cluster} ${name} ${label}`, label })),
   });
 }

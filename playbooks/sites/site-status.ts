@@ -106,9 +106,11 @@ async function describeSites(
   const backups = await describeSiteBackups(context, whole);
   const outgoingAddresses = listOutgoingAddresses(cluster);
   const notes = [
-    ...(isShort ? [] : [`${maxVisitedSites} sites were requested now; the others show admin1's last check.`]),
+    ...(isShort
+      ? []
+      : [`${maxVisitedSites} sites were checked just now; the others show the result of admin1's last check.`]),
     ...(mailWarning === "" ? [] : [mailWarning]),
-    `Calls to other services come from: ${outgoingAddresses.join(", ")}`,
+    `Outgoing connections to other services come from: ${outgoingAddresses.join(", ")}`,
   ];
   const states = visits.map((visit) => nameState(visit, gates.paused, certificates.failing));
   const apacheSites = new Set(sites.filter(({ server }) => server === "apache").map((one) => one.name));

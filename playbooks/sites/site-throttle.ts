@@ -25,7 +25,7 @@ const input = z.object({
   duration: z
     .union([z.literal("off"), FlagDuration])
     .default("6h")
-    .describe("how long, such as 30m or 1d; off ends all")
+    .describe("how long, such as 30m or 1d; off ends all throttling")
     .meta({ examples: ["6h"] }),
   client: z
     .string()
@@ -57,7 +57,7 @@ export const siteThrottle = playbook({
 
     const summary =
       `For ${site}, ${describeHeavyClient(heavy)}. ` +
-      `It gets ten requests a minute for ${duration}, and the status 429 for the rest.`;
+      `For ${duration}, that client is limited to ten requests a minute; its other requests get status 429.`;
     return { summary, changes, input: { cluster: name, site, duration, client: code } };
   },
   async run(run, { cluster: name, site, duration, client }) {
@@ -89,7 +89,7 @@ async function throttleClient(run: Run, cluster: Cluster, { site, duration, code
 
   return {
     ok: true,
-    verdict: compose`It is slowed down until ${asDateTime(until * 1000)}`,
+    verdict: compose`The client is throttled until ${asDateTime(until * 1000)}`,
     next: [{ command: `/site throttle ${cluster.blueprint.name} ${site} off`, label: "End it", isOptional: true }],
     ...(warning !== "" && { text: warning }),
   };
@@ -120,15 +120,15 @@ const noHeavyClientError = ({ blueprint }: Cluster, site: string): OpsError =>
   new OpsError({
     code: "no_heavy_client",
     message: `No address and no crawler has made a third of the requests to ${site} in the last ten minutes.`,
-    hint: `/site logs ${blueprint.name} ${site} slow shows what takes the time.`,
+    hint: `/site logs ${blueprint.name} ${site} slow shows which pages are slow.`,
   });
 
 const clientGoneError = ({ blueprint }: Cluster, site: string): OpsError =>
   new OpsError({
     code: "no_heavy_client",
-    message: `The client of the plan no longer makes most requests to ${site}.`,
+    message: `The client named in the plan no longer makes most requests to ${site}.`,
     state: "No other client was throttled.",
-    hint: `Run /site throttle ${blueprint.name} ${site} again to see who does now.`,
+    hint: `Run /site throttle ${blueprint.name} ${site} again to find the client that now makes the most requests.`,
   });
 
 const unsettledClientError = (): OpsError =>

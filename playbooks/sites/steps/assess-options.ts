@@ -47,7 +47,7 @@ const assessors: Partial<Record<SiteOptionName, Assess>> = {
     awaitsDeploy: true,
   }),
   cron: () => ({
-    sentences: ["Jobs run with all rights of the site, and no copy is made before them."],
+    sentences: ["Jobs run with the site's full permissions, and no safety copy is made before they run."],
     mayDisrupt: true,
     leavesPages: true,
   }),
@@ -58,14 +58,14 @@ const assessors: Partial<Record<SiteOptionName, Assess>> = {
       .filter(({ command }) => command.risk !== "dataloss" && subtract([command], known).length > 0);
     const warnings = declared.map(
       ({ name, command: { risk } }) =>
-        `With the risk “${risk}”, ${name} runs without a safety copy${risk === "reversible" ? ", and without a second person" : ""}.`,
+        `With the risk “${risk}”, ${name} runs without a safety copy${risk === "reversible" ? ", and without a second person's approval" : ""}.`,
     );
     return { warnings, isHarmless: declared.length === 0, leavesPages: true };
   },
   php: () => ({ isHarmless: true }),
   proxies(former, changed) {
     const added = subtract(changed.proxies, former.proxies);
-    const sentence = added.length > 0 && `${joinWithAnd(added)} may then name the address of any visitor.`;
+    const sentence = added.length > 0 && `${joinWithAnd(added)} will be trusted to report any visitor's IP address.`;
     return { sentences: listSentences(sentence), isHarmless: true, leavesPages: true };
   },
   server: (former, changed) => ({
@@ -91,7 +91,7 @@ const assessors: Partial<Record<SiteOptionName, Assess>> = {
     awaitsDeploy: true,
   }),
   ref: (_former, { source }) => ({
-    sentences: listSentences(source !== undefined && `Deploys and pushes then bring ${source.ref} to visitors.`),
+    sentences: listSentences(source !== undefined && `From then on, deploys and pushes make ${source.ref} live.`),
     leavesPages: true,
     awaitsDeploy: true,
   }),
@@ -112,13 +112,16 @@ const assessors: Partial<Record<SiteOptionName, Assess>> = {
       added.length > 0 &&
         `${joinWithAnd(people)} can then read and change the files of ${changed.name}, and download its exports with the database.`,
       huge.length > 0 && `The firewall opens SSH to ${joinWithAnd(huge)}, which is a large part of the internet.`,
-      hidden.length > 0 && `The key that the cluster has for ${joinWithAnd(hidden)} no longer opens this site.`,
-      inherited.length > 0 && `The cluster has a key for ${joinWithAnd(inherited)} too, which then opens this site.`,
+      hidden.length > 0 && `The cluster-wide SFTP key for ${joinWithAnd(hidden)} no longer gives access to this site.`,
+      inherited.length > 0 &&
+        `There is also a cluster-wide SFTP key for ${joinWithAnd(inherited)}, which will then give access to this site.`,
     );
     return { warnings, isHarmless: warnings.length === 0, leavesPages: true };
   },
   mailFrom: (_former, changed) => ({
-    sentences: [`Its mail then comes from ${describeHostedSite(changed).sender}, through the relay of all sites.`],
+    sentences: [
+      `Its mail then comes from ${describeHostedSite(changed).sender}, through the mail relay that all sites share.`,
+    ],
     leavesPages: true,
   }),
   mailHourly: (former, changed) => ({
@@ -133,7 +136,7 @@ const assessors: Partial<Record<SiteOptionName, Assess>> = {
   mainDomain: (_former, { mainDomain }) => ({ isHarmless: true, mayDisrupt: mainDomain !== undefined }),
   phpWorkers(former, changed, { nodes }) {
     const [have, want] = [former, changed].map((site) => countWorkers(site, nodes.web.type));
-    const sentence = `Each web server renders up to ${want} pages of ${changed.name} at once (now ${have}), within the site's share of the memory.`;
+    const sentence = `Each web server will handle up to ${want} concurrent PHP requests for ${changed.name} (currently ${have}), within the site's share of the memory.`;
     // The number is raised while the site is overloaded, when its check page proves nothing.
     return { sentences: [sentence], isHarmless: true, leavesPages: true };
   },

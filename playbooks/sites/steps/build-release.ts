@@ -131,8 +131,8 @@ const npmRefusal = /\bcode (?:E401|E403|ENEEDAUTH)\b/;
 export function adviseOnBuild({ name, settings }: Pick<HostedSite, "name" | "settings">, output: string): string {
   const place = settings === undefined ? `the settings of ${name} in the web console` : `${settings}, and reload Nonet`;
   if (npmRefusal.test(output))
-    return `A registry of npm wants a valid token. Put NPM_TOKEN=… into ${place}. Commit an .npmrc with the line //HOST/:_authToken=\${NPM_TOKEN}, and deploy again.`;
+    return `An npm registry requires a valid token. Put NPM_TOKEN=… into ${place}. Commit an .npmrc with the line //HOST/:_authToken=\${NPM_TOKEN}, and deploy again.`;
   if (composerRefusal.test(output.replaceAll(/\s/g, "")))
-    return `A repository of Composer wants valid credentials. Put COMPOSER_AUTH='{"http-basic":{"HOST":{"username":"…","password":"…"}}}' into ${place}. Then deploy again.`;
+    return `A Composer repository requires valid credentials. Put COMPOSER_AUTH='{"http-basic":{"HOST":{"username":"…","password":"…"}}}' into ${place}. Then deploy again.`;
   return "See the output for the cause, fix it and deploy again.";
 }

@@ -63,7 +63,7 @@ export async function changeOptions(run: Run, wanted: WantedOptions): Promise<He
       return "The site has its former options again.";
     } catch (error) {
       if (!(error instanceof OpsError)) throw error;
-      return `Not all nodes have the site's former options again (${error.message}); /cluster build ${wanted.cluster} completes that.`;
+      return `Not all nodes have the site's former options again (${error.message}); /cluster build ${wanted.cluster} finishes restoring them.`;
     }
   };
   const finish = async () => {

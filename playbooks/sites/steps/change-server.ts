@@ -20,7 +20,7 @@ export const lacksFallback = ({ server, app }: HostedSite): boolean => server ==
 export const describeApache = (site: HostedSite): string =>
   joinSentences(
     "All lines of its .htaccess files then take effect.",
-    lacksFallback(site) && "An address that is no file reaches index.php only if they say so.",
+    lacksFallback(site) && "A URL that matches no file reaches index.php only if an .htaccess rule sends it there.",
   );
 
 /** A change of a site, as the nodes have it, that gives it the other web server. */
@@ -75,7 +75,7 @@ export async function changeServer(
       return `${former.name} has ${nameServer(former)} and its former options again.`;
     } catch (error) {
       if (!(error instanceof OpsError)) throw error;
-      return `Not all web servers are back at ${nameServer(former)} for ${former.name} (${error.message}); /cluster build ${name} completes that.`;
+      return `Not all web servers have switched back to ${nameServer(former)} for ${former.name} (${error.message}); /cluster build ${name} finishes the switch.`;
     }
   };
   const wanted = { cluster: name, site: changed.name };

@@ -40,6 +40,6 @@ export async function checkCiCommit(
   if (live === "" || (await compare(commit, live)).sinceLive?.removed === 0) return;
   throw refuse(
     `${name} is not the newest commit of ${branch}, and is not known to contain the live commit ${shortenCommitId(live)}.`,
-    "CI never takes a site back to older code.",
+    "CI never rolls a site back to older code.",
   );
 }

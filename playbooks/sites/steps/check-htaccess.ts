@@ -56,12 +56,12 @@ export async function checkHtaccess(
     code: isRefusal ? "htaccess_refused" : "htaccess_unchecked",
     node: web.name,
     message: isRefusal
-      ? `Apache refuses lines in the .htaccess files of ${site.name}, and would answer with status 500 there:\n${output}`
+      ? `Apache rejects lines in the .htaccess files of ${site.name}, and would answer with status 500 there:\n${output}`
       : `The .htaccess files of ${site.name} could not be checked.`,
     ...(!isRefusal && { output }),
     state: "The live site is unchanged.",
     hint: isRefusal
-      ? "Correct or delete these lines, or put one for another module into its <IfModule>. Then give the command again."
-      : `Run /cluster build ${cluster.blueprint.name}, and give the command again.`,
+      ? "Correct or delete these lines, or wrap lines that need another module in <IfModule>. Then run the command again."
+      : `Run /cluster build ${cluster.blueprint.name}, then run the command again.`,
   });
 }

@@ -40,7 +40,7 @@ export async function checkImportRoom(
   );
   const leastFree = Math.min(...disks.map((disk) => disk?.bytes.free ?? Infinity));
   if (databaseBytes > leastFree) {
-    const hint = `Give them a larger plan with /cluster scale ${name} db PLAN`;
+    const hint = `Move the database servers to a larger Linode plan with /cluster scale ${name} db PLAN`;
     throw noRoomError("the databases", databaseBytes, leastFree, hint);
   }
   refuseReservedRoom("the databases", databaseBytes, leastFree, taken?.["db"]);
@@ -60,7 +60,7 @@ async function checkInodes(context: PlanContext, cluster: Cluster, files: number
   const sizeGb = Math.ceil((1.2 * storageMb * (1 + (files - inodes.free) / inodes.total)) / 1024);
   throw new OpsError({
     code: "no_room",
-    message: `Not enough inodes on the storage for the import: it has ${files} files, and ${inodes.free} more fit.`,
+    message: `Not enough inodes on the storage for the import: it has ${files} files, but there is room for only ${inodes.free}.`,
     state: "Nothing was changed.",
     hint: `Enlarge it with /cluster scale ${name} nfs ${sizeGb}GB, then run the command again.`,
   });

@@ -26,7 +26,7 @@ export function askBefore(run: Run, cluster: Cluster, site: HostedSite): Promise
       if (answer.known && !isFailure(answer.value))
         return { sentence: `${site.check} ${describeAnswer(answer.value)}.`, value: answer.value };
     }
-    return { sentence: `${site.check} works on no web server.`, value: null };
+    return { sentence: `${site.check} does not work on any web server.`, value: null };
   });
 }
 
@@ -53,7 +53,7 @@ export function checkLiveSite(run: Run, cluster: Cluster, web: Node, comparison:
       code,
       node: web.name,
       message: `${sentence} Before, it ${describeAnswer(before)}.`,
-      hint: `${remedy} /site logs ${cluster.blueprint.name} ${site.name} errors may tell why.`,
+      hint: `${remedy} /site logs ${cluster.blueprint.name} ${site.name} errors may show the cause.`,
     });
   });
 }

@@ -49,7 +49,7 @@ export async function checkSiteChange(
     summary: joinSentences(
       describeRedirects(change),
       !deepEqual(former.workers, changed.workers) &&
-        "Within a minute, new workers start with all rights of the site, and removed ones get the signal to stop.",
+        "Within a minute, new workers start with the site's full permissions, and removed workers are told to stop.",
       former.storageMb !== changed.storageMb && "The quota applies within a minute.",
     ),
     warnings: listSentences(warnOfPhpLimit(change), warnOfWiderRoot(change), overQuota),
@@ -70,7 +70,7 @@ async function refuseMovedCode(context: PlanContext, { cluster, former, changed 
     message: isGained
       ? `The live files of ${former.name} are on the storage. With a repository, neither its pages nor its uploads would be served.`
       : `${former.name} is served from releases of its repository. Without it, neither its pages nor its uploads would be served.`,
-    hint: `Add a second site ${isGained ? "with" : "without"} the repository by /site add. Bring the data over with /site export ${name} ${former.name} and /site import. Then move the domains with /site change.`,
+    hint: `Add a second site ${isGained ? "with" : "without"} the repository, using /site add. Transfer the data with /site export ${name} ${former.name} and /site import. Then move the domains with /site change.`,
   });
 }
 

@@ -94,7 +94,7 @@ export async function checkVersion(run: Run, cluster: Cluster, version: StagedVe
       if (hasData && leadsToInstaller(answer)) throw notInstalledError(web, answer.location ?? "", wording);
       if (isWell(answer)) return { sentence: `${path} ${describeAnswer(answer)}.` };
       if (isRestricted(answer, isGuarded))
-        return { sentence: `${path} is only for some visitors (status ${answer.status}), so its page is not tested.` };
+        return { sentence: `${path} has restricted access (status ${answer.status}), so its page is not tested.` };
 
       throw new OpsError({
         code: "version_fails",

@@ -28,7 +28,7 @@ export function describeSafetyCopy({ services, startTime }: PlanContext, { sourc
   const files = source === undefined ? "files" : "shared folders";
   const copiedAt = startTime?.at ?? services.clock.now();
   const expiry = new Date(copiedAt + copyDays.beforeCommands * dayMs).toISOString().slice(0, 10);
-  return `Its database and ${files} are copied first: until ${expiry}, a command on the card restores them. If there is no space for the copy, two people must approve.`;
+  return `Its database and ${files} are copied first. Until ${expiry}, you can restore them with a command shown on the card. If there is no space for the copy, two people must approve.`;
 }
 
 /** Command that restores a copy or switches to a version. */
@@ -100,7 +100,7 @@ export async function copyBeforeCommands(
       ],
       ...(copied.output !== undefined && { text: copied.output }),
     },
-    question: `Run this with full access to the data of ${site.name}, without a copy of it?`,
+    question: `Run this with full access to the data of ${site.name}, without a safety copy?`,
     otherwise: "the live site stays unchanged",
   });
   return { copy: null, isAllowed: outcome === "approved" };
@@ -129,7 +129,7 @@ async function copySite(run: Run, cluster: Cluster, web: Node, site: HostedSite,
  */
 export async function noteRestorePoint(run: Run, cluster: Cluster, site: HostedSite): Promise<SuggestedCommand[]> {
   const { name } = cluster.blueprint;
-  const step = { name: "restore point", title: "Note a restore point", value: z.string().nullable() };
+  const step = { name: "restore point", title: "Record a restore point", value: z.string().nullable() };
   const moment = await run.step(step, async () => {
     const backups = await run.services.vault.backups.read(name);
     if (backups === null) return { sentence: `${name} has no backups.`, value: null };

@@ -55,8 +55,8 @@ export async function describeServerChoice(context: PlanContext, cluster: Cluste
   const warning =
     live.known &&
     live.value.count > 0 &&
-    `The live code has ${countLines(live.value)} that nginx does not follow. If the new code has any, it is not deployed: choose the server first, with /site change.`;
-  return { sentence: `${condition}, it is not deployed.`, warnings: listSentences(warning) };
+    `The live code has ${countLines(live.value)} that nginx does not follow. If the new code has such lines, it will not be deployed. Choose the web server first, with /site change.`;
+  return { sentence: `${condition}, the new code will not be deployed.`, warnings: listSentences(warning) };
 }
 
 /**
@@ -75,7 +75,7 @@ export async function withNeededServer(deploy: NewRelease, goLive: GoLive): Prom
   const { name } = cluster.blueprint;
   const offer = offerApache(name, site.name);
   const note = joinSentences(
-    `${site.name} has nginx, which does not follow ${nameUnfollowed(unfollowed)}.`,
+    `${site.name} uses nginx, which does not follow ${nameUnfollowed(unfollowed)}.`,
     choice === "file" ? describeFileEdit(name, site.name) : `For Apache, run ${offer.command}.`,
   );
   const next = [...(result.next ?? []), ...(choice === "file" ? [] : [offer])];
@@ -127,7 +127,7 @@ async function moveToApache(deploy: NewRelease, unfollowed: UnfollowedLines, goL
     return {
       ok: false,
       verdict: `The new code of ${site.name} needs Apache, which nobody has approved; the live site is unchanged`,
-      text: `nginx does not follow ${nameUnfollowed(unfollowed)}. To deploy it with nginx all the same, first run ${keepNginx}.`,
+      text: `nginx does not follow ${nameUnfollowed(unfollowed)}. To deploy it with nginx anyway, first run ${keepNginx}.`,
       next: [again, { command: keepNginx, label: "Keep nginx", isOptional: true }],
       data: { site: site.name, release: null },
     };
@@ -143,7 +143,7 @@ async function moveToApache(deploy: NewRelease, unfollowed: UnfollowedLines, goL
     throw new OpsError({ ...failure, hint });
   });
   if (!result.ok) return result;
-  const note = `${site.name} has Apache now, because nginx does not follow ${nameUnfollowed(unfollowed)}.`;
+  const note = `${site.name} now uses Apache, because nginx does not follow ${nameUnfollowed(unfollowed)}.`;
   return { ...result, text: joinLines(result.text, note) };
 }
 
@@ -173,13 +173,16 @@ async function approveApache(
         ["commit", commit],
         ["needs Apache for", countLines(unfollowed)],
         ["changes", joinSentences(`Apache is set up between nginx and the PHP of ${site.name}.`, note)],
-        ["effect", joinSentences(describeApache(changed), current !== null && "The live release gets Apache first.")],
+        [
+          "effect",
+          joinSentences(describeApache(changed), current !== null && "The live release switches to Apache first."),
+        ],
         ["impact", impact],
-        ["if the deploy fails", `${site.name} has nginx again.`],
+        ["if the deploy fails", `${site.name} returns to nginx.`],
       ],
       text: quoteLines(unfollowed, 10).join("\n"),
     },
-    question: `nginx does not follow these lines. Give ${site.name} Apache, and deploy?`,
+    question: `nginx does not follow these lines. Switch ${site.name} to Apache and deploy?`,
     otherwise: "nothing is deployed",
   });
   if (outcome === "approved") run.coverage?.extend(changes.map(({ digest: _digest, ...change }) => change));

@@ -111,8 +111,8 @@ export async function deployToCopy(
     const refresh = formatRefresh(cluster.blueprint.name, site.name, version.name);
     throw new OpsError({
       ...failure,
-      state: `The copy has ${nameCopyCode(code)} now, which may have changed its data. The live site is unchanged.`,
-      hint: `Fix the cause, and deploy to the copy again. ${refresh} gives it the live data again.`,
+      state: `The copy now runs ${nameCopyCode(code)}, which may have changed its data. The live site is unchanged.`,
+      hint: `Fix the cause, and deploy to the copy again. ${refresh} reloads the live data into the copy.`,
       next: [repeatDeploy(cluster, site, { to: version.name, only: wanted.only })],
     });
   });

@@ -41,8 +41,8 @@ export function describeProgramEnd(site: string, call: ProgramCall, end: Program
   const notes = listSentences(
     refusedWrites > 0 && `The database refused ${pluralize(refusedWrites, "write")}.`,
     discardedFiles.count > 0 && describeDiscarded(discardedFiles),
-    status === null && !call.mayWrite && `A read-only command may take ${readOnlySeconds / 60} minutes.`,
-    status !== 0 && call.mayWrite && "What it changed before it ended stays changed.",
+    status === null && !call.mayWrite && `A read-only command may run for at most ${readOnlySeconds / 60} minutes.`,
+    status !== 0 && call.mayWrite && "Changes that the command made before it stopped are not undone.",
     isCut && `Its output was cut after ${mostOutputBytes / 1e6} MB.`,
   );
   // The output arrives apart from the card, and may say "Success".

@@ -8,5 +8,5 @@ export const describeKeyEnds = ({ blueprint }: Cluster, site: HostedSite, now: n
   listSftpUsers(blueprint, site).flatMap((user) =>
     user.until === undefined
       ? []
-      : `The SFTP key of ${user.name} for ${site.name} ${hasKeyEnded(user, now) ? "ended" : "ends"} at ${formatDateTime(Date.parse(user.until))}.`,
+      : `The SFTP key of ${user.name} for ${site.name} ${hasKeyEnded(user, now) ? "expired" : "expires"} at ${formatDateTime(Date.parse(user.until))}.`,
   );

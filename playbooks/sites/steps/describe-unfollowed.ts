@@ -33,7 +33,7 @@ export const readUnfollowed = (
 
 /** How a site that only `nonet.yaml` changes gets Apache. */
 export const describeFileEdit = (cluster: string, site: string): string =>
-  `For Apache, give ${site} “server: apache” in nonet.yaml, reload Nonet and run /cluster build ${cluster}.`;
+  `To use Apache, set “server: apache” for ${site} in nonet.yaml, reload Nonet and run /cluster build ${cluster}.`;
 
 /** Button that gives a site Apache. */
 export const offerApache = (cluster: string, site: string): SuggestedCommand => ({

@@ -18,7 +18,8 @@ export async function describeWrites(
   const { value } = await askWebServer(context, cluster, siteWrites(site, since));
   const isCopy = "copy" in since;
   const moment = isCopy ? "that copy" : "that time";
-  if (value === null) return ` It lacks any writes since ${moment}; which tables have some could not be read.`;
+  if (value === null)
+    return ` The replacement data lacks any writes since ${moment}; Nonet could not determine which tables are affected.`;
 
   const written = value.filter(({ name }) => table === undefined || name === table);
   if (written.length === 0) return isCopy ? " Writes since that copy will be lost." : "";
@@ -31,7 +32,7 @@ export async function describeWrites(
   if (written.length > maxNamedTables) names.push(`${written.length - maxNamedTables} more`);
 
   const tables = written.length === 1 ? "the table" : "the tables";
-  return ` It lacks the writes since ${moment} to ${tables} ${joinWithAnd(names)}.`;
+  return ` The replacement data lacks the writes made since ${moment} to ${tables} ${joinWithAnd(names)}.`;
 }
 
 /** Says how many files of the live site a version of that time lacks. The sentence begins with a space. */
@@ -44,8 +45,10 @@ export async function describeWrittenFiles(
 ): Promise<string> {
   const { count, isPartial } = (await askWebServer(context, cluster, siteFilesSince(site, time / 1000, folder))).value;
   if (!isPartial)
-    return count === 0 ? "" : ` It lacks ${pluralize(count, "file")} that the live site has written since.`;
+    return count === 0
+      ? ""
+      : ` The replacement data lacks ${pluralize(count, "file")} that the live site has written since then.`;
 
   const found = count === 0 ? "their number is unknown" : `at least ${count}`;
-  return ` It lacks any files that the live site has written since: ${found}, because not all files could be checked.`;
+  return ` The replacement data lacks any files that the live site has written since then (${found}; not all files could be checked).`;
 }

@@ -29,7 +29,8 @@ const nameKeys = (keys: readonly SshKey[]): string => joinWithAnd(keys.map(nameK
 /** Says that a deploy cannot go on, with the button for a new key if the host has one. */
 function refuseHost({ site, command }: DeployRequest, host: string, keys: GitHostKeys, problem: string): OpsError {
   const [offered] = keys.offered;
-  const stored = keys.known.length === 0 ? `${site} has stored no key of it.` : `Stored: ${nameKeys(keys.known)}.`;
+  const stored =
+    keys.known.length === 0 ? `${site} has no stored key for that host.` : `Stored: ${nameKeys(keys.known)}.`;
   const failure = { code: "git_host_key", state: "The live site is unchanged." };
   if (offered === undefined || keys.known.some(({ publicKey }) => publicKey === offered.publicKey)) {
     const hint = `Check that the host can be reached, and run ${command}.`;
@@ -44,7 +45,7 @@ function refuseHost({ site, command }: DeployRequest, host: string, keys: GitHos
   return new OpsError({
     ...failure,
     message: `${problem} ${stored} New: ${nameKey(offered)}.`,
-    hint: `Somebody may be posing as that host. Only if its owner publishes the new fingerprint, accept it: ${accept}`,
+    hint: `Somebody may be posing as that host. Accept the new key only if the host's owner has published its fingerprint: ${accept}`,
     next: [{ command: accept, label: "Accept the new key" }],
   });
 }
@@ -74,7 +75,8 @@ export async function planHostKey(context: PlanContext, request: DeployRequest, 
     accepted: { site, host, publicKey: key.publicKey } satisfies KnownHost,
     sentence: `From now on, ${site} accepts only the SSH key ${want} of ${host}.`,
     warning:
-      have !== want && `Whoever has that key supplies the code. Approve only if the owner of ${host} publishes it.`,
+      have !== want &&
+      `Whoever holds that key controls the code that is deployed. Approve only if the owner of ${host} has published the key.`,
     changes: have === want ? [] : siteChanges(cluster, site, { field: `SSH key of ${host}`, have, want }),
   };
 }

@@ -70,7 +70,7 @@ export async function planGateChange(
   const [sentence, have, want] =
     change === "close"
       ? [
-          `Closes ${site.name}, which then has no tables, until /site resume: only its private link leads in.`,
+          `Closes ${site.name} to visitors, because it will have no database tables. Until you run /site resume, only its private link gives access.`,
           "no",
           "yes",
         ]
@@ -93,7 +93,7 @@ export async function guardInstaller(
   const sentences: Readonly<Record<GateChange, string>> = {
     close: "It will have no tables, so it is closed first.",
     open: "It gets its database, so it can be opened.",
-    none: "Who may visit it stays as it is.",
+    none: "Visitors' access to the site does not change.",
   };
   const step = { name: "installed", title: `Check whether ${site.name} is installed`, value: GateChange };
   const change = await run.step(step, async (context) => {

@@ -46,7 +46,7 @@ export async function chooseServer(
 
   const lines = `nginx does not follow ${nameUnfollowed(unfollowed)}`;
   if (await isServerOpen(services, cluster, asked)) {
-    const reason = `${site.name} gets Apache, because ${lines} in the archive.`;
+    const reason = `${site.name} will use Apache, because ${lines} in the archive.`;
     return { site: { ...site, server: "apache" }, reason, warnings: [] };
   }
   const isInFile = isManagedInFile(await services.clusters.configured(cluster), site.name);

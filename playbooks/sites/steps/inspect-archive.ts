@@ -97,8 +97,8 @@ export function describeArchive(
     site !== null && `The files come from ${[".", ""].includes(site.path) ? "the whole archive" : site.path}.`,
     database !== null && !isCopy && `The database comes from ${database.path}.`,
     database !== null && compareDump(database, now),
-    site === null && (hasFiles ? "The files are restored from the same copy." : "The files stay."),
-    site !== null && database === null && "The database stays.",
+    site === null && (hasFiles ? "The files are restored from the same copy." : "The site's files are not changed."),
+    site !== null && database === null && "The site's database is not changed.",
     account ? describeEntries(account) : "",
     describeDomainChange(domain, target, formerDomain),
     ...notes,
@@ -127,5 +127,5 @@ function describeDomainChange(domain: string | null, site: SiteDomains, formerDo
 
   const current = findOwnDomain(site);
   if (domain === formerDomain) return `Replaces ${domain} with ${current} in its data.`;
-  return `Its data refers to ${domain}, not ${current}: links and the login lead there unless you add address=${domain}.`;
+  return `Its data refers to ${domain}, not ${current}: links and the login will point to the old domain unless you add address=${domain}.`;
 }

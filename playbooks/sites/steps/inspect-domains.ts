@@ -124,7 +124,7 @@ export async function describeUntrustedDomains(
     : `run /site change ${blueprint.name} ${name} proxies=${wanted.join(",")}`;
   return (
     `${joinWithAnd(untrusted)} ${untrusted.length === 1 ? "points" : "point"} to Cloudflare, which must forward to ${floating.lb.address}. ` +
-    "Visitors seem to come from its few addresses, so a limit that one of them reaches also hits others. " +
-    `To take their addresses from Cloudflare, ${remedy}.`
+    "All visitors appear to come from a few Cloudflare addresses, so a rate limit that one visitor reaches also affects others. " +
+    `To get visitors' real addresses from Cloudflare, ${remedy}.`
   );
 }

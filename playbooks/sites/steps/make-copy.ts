@@ -51,7 +51,7 @@ export async function makeCopy(run: Run, cluster: Cluster, site: HostedSite, wan
         replaces === undefined
           ? "The copy was deleted; the live site is unchanged."
           : `The copy ${replaces} and the live site are unchanged.`,
-      hint: `Fix the code${replaces === undefined ? "" : ", deploy it to the copy"} and try again. A copy reaches no other service, so its code must work without them.`,
+      hint: `Fix the code${replaces === undefined ? "" : ", deploy it to the copy"} and try again. A copy cannot connect to other services, so its code must work without them.`,
       next: [{ command, label: "Try again" }],
     });
   });

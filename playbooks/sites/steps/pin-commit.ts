@@ -99,7 +99,7 @@ const quoteSubject = ({ subject }: Commit): string => `“${subject}”`;
 /** What a commit brings and takes back, for the summary, the warnings and the explanation of a plan. */
 export function describeCommit(commit: FoundCommit, live: string) {
   const { added = 0, removed = 0, newest = [] } = commit.sinceLive ?? {};
-  const subject = commit.subject !== "" && `Its subject is ${quoteSubject(commit)}.`;
+  const subject = commit.subject !== "" && `The commit's subject is ${quoteSubject(commit)}.`;
   const listFirst = (count: number, format: (commit: Commit) => string) => {
     const shown = newest.slice(0, count).map(format);
     return joinWithAnd(added > shown.length ? [...shown, `${added - shown.length} more`] : shown);
@@ -109,10 +109,12 @@ export function describeCommit(commit: FoundCommit, live: string) {
   return {
     summary: joinSentences(
       added === 0 ? subject : `New since ${live}: ${listFirst(subjectsOnCard, quoteSubject)}.`,
-      isLive && "That commit is live already, and is built again.",
+      isLive && "That commit is already live, and will be rebuilt.",
       !isLive && live !== "" && commit.sinceLive === null && `It could not be compared with the live commit ${live}.`,
     ),
-    warnings: listSentences(removed > 0 && `It lacks ${pluralize(removed, "commit")} of the live code (${live}).`),
+    warnings: listSentences(
+      removed > 0 && `The code to be deployed lacks ${pluralize(removed, "commit")} of the live code (${live}).`,
+    ),
     explanation: listSentences(added > subjectsOnCard && `The new commits: ${listFirst(newest.length, withId)}.`),
   };
 }
@@ -136,7 +138,7 @@ export async function planFirstCommit(
   // With the site in place, /site deploy can name another branch than the usual one.
   if (lookup === undefined || (pinned === undefined && lookup.state !== "found")) {
     const why = lookup?.state === "missing" ? `has no branch ${query.ref}` : "cannot be read";
-    const sentence = `The repository ${why} yet, so the site gets the commit that ${query.ref} has when it is deployed.`;
+    const sentence = `The repository ${why} yet, so the site gets the commit that ${query.ref} points to at the time of the deploy.`;
     return { content: source.git, sentence };
   }
   const commit = requireCommit(cluster, query, lookup);

@@ -93,7 +93,7 @@ async function planLiveCode(planning: Planning): Promise<PlanDetails> {
       `Deploys ${commit === null ? change.want : nameCommit(query, commit)} to ${webs} as ${site.name}.`,
       hostKey?.sentence,
       code?.summary,
-      migrations.length > 0 && `Runs ${joinWithAnd(migrations)} for it.`,
+      migrations.length > 0 && `Runs ${joinWithAnd(migrations)} as part of the deploy.`,
     ),
     impact: "No outage expected. Visitors get the new release from all web servers at once.",
     // Migrations may drop tables and columns.
@@ -157,7 +157,7 @@ function describeRecipe({ site, releases }: Planning) {
     warning:
       live !== undefined &&
       live !== digest &&
-      "The live release was built with other commands or shared folders, and today's apply too. The site no longer sees its uploads in a folder that is no longer shared.",
+      "The live release was built with different commands or shared folders; this build uses the current ones. If a folder is no longer shared, the site no longer sees the uploads in it.",
     digest,
   };
 }
@@ -209,7 +209,7 @@ async function planSettings(planning: Planning, copy?: SiteVersion): Promise<Pla
   const warnings = listSentences(hostKey?.warning, recipe.warning);
   return {
     summary: joinSentences(
-      `Builds ${commit}, which ${target} runs now, again with the saved settings. No new code is deployed, and no migration runs.`,
+      `Rebuilds ${commit}, which ${target} currently runs, with the saved settings. No new code is deployed, and no migration runs.`,
       recipe.sentence,
       copy !== undefined && describeEffectOnCopy(context, copy),
       hostKey?.sentence,
@@ -242,12 +242,12 @@ function requireRunningCommit(
       ? {
           code: "no_such_release",
           message: `${site.name} has no code yet.`,
-          hint: `Its first deploy gets the settings: ${next.command}.`,
+          hint: `Its first deploy will apply the settings: ${next.command}.`,
         }
       : {
           code: "other_commit",
-          message: `The settings were to be applied to commit ${shortenCommitId(input.commit ?? "")}, but ${target} runs commit ${shortenCommitId(running)} now.`,
-          hint: `To apply them to that one, run ${next.command}.`,
+          message: `The settings were to be applied to commit ${shortenCommitId(input.commit ?? "")}, but ${target} now runs commit ${shortenCommitId(running)}.`,
+          hint: `To apply them to the running commit, run ${next.command}.`,
         }),
   });
 }

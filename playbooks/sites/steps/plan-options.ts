@@ -79,8 +79,8 @@ export async function resolveOptions(services: Services, wanted: WantedOptions) 
   const ended = saved.files.find((user) => isNew(user) && hasKeyEnded(user, services.clock.now()));
   if (ended !== undefined) {
     throw badSiteError(
-      `files: the key of ${ended.name} would end in the past.`,
-      "Give a later end, such as “for 7d”.",
+      `files: the key of ${ended.name} would expire in the past.`,
+      "Set a later expiry, such as “for 7d”.",
       "files",
     );
   }
@@ -106,12 +106,12 @@ async function describeServerChange(
   if (changed.server === "apache") {
     return joinSentences(
       describeApache(changed),
-      lines !== null && `New among them: ${lines}.`,
-      `If Apache refuses a line, or ${changed.check} stops working, the site keeps nginx.`,
+      lines !== null && `These lines take effect for the first time: ${lines}.`,
+      `If Apache rejects a line, or ${changed.check} stops working, the site keeps nginx.`,
     );
   }
   return joinSentences(
-    "nginx follows only denials and plain redirects of .htaccess, and closes to everybody what needs a password or certain addresses.",
+    "nginx follows only the deny rules and plain redirects in .htaccess. Anything that is restricted by password or IP address is blocked for everybody.",
     lines !== null && `It does not follow ${lines}.`,
     !found.known && "The lines that it does not follow could not be listed in time.",
     `If ${changed.check} stops working, the site keeps Apache.`,
@@ -121,7 +121,7 @@ async function describeServerChange(
 function describeNextDeploy(nouns: readonly string[], { name, source }: HostedSite): string {
   if (nouns.length === 0) return "";
   const when = source === undefined ? `only once ${name} has a repository` : "from the next deploy on";
-  return `The change of ${joinWithAnd(nouns)} counts ${when}.`;
+  return `The change to ${joinWithAnd(nouns)} takes effect ${when}.`;
 }
 
 /** What becomes of the edits in `nonet.yaml` of the typed options, which no build has applied yet. */
@@ -173,7 +173,7 @@ export async function planOptions(context: PlanContext, wanted: WantedOptions): 
     explanation: listSentences(
       isGuarded &&
         `A change of ${joinWithAnd(effects.guarded)} needs the approval of a second person, if there is one.`,
-      effects.isChecked && !isOtherServer && `If ${changed.check} stops working, the change is taken back.`,
+      effects.isChecked && !isOtherServer && `If ${changed.check} stops working, the change is rolled back.`,
     ),
     losses: listDroppedOptions(former, changed),
     ...(effects.mayDisrupt || checked.isOverQuota

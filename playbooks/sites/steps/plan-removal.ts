@@ -33,7 +33,7 @@ export async function holdForRemoval(run: Run, removal: Removal): Promise<void> 
       return planned === undefined || planned.digest !== change.digest;
     });
     const unapproved = differing.filter((change) => change.isDerived !== true || !approved.has(identify(change)));
-    if (unapproved.length === 0) return { sentence: "It still holds.", value: { changes: differing } };
+    if (unapproved.length === 0) return { sentence: "The plan is still valid.", value: { changes: differing } };
     throw new OpsError({
       code: "not_in_plan",
       message: `Removing ${site} now needs changes that the approved plan lacks: ${nameSome(unapproved.map(({ key, node }) => `${key} on ${node}`))}.`,

@@ -58,7 +58,7 @@ export async function addClosedNotice(
       ...(isBeside ? [] : [opening]),
     ],
     ...(!isBeside && {
-      manualStep: `set ${site.name} up through its private link. When it has no installer left, open it with ${opening.command}`,
+      manualStep: `set ${site.name} up through its private link. When the installation is finished, open the site to visitors with ${opening.command}`,
     }),
     data: { ...data, isClosed: true, ...(privateLink !== undefined && { privateLink }) },
   };

@@ -85,7 +85,7 @@ export async function refreshCopy(
     verdict: `The copy of ${site.name} has the current live data, and stays until ${copyStaysUntil(run.services, copyLifetimeDays)}`,
     text: joinLines(
       `Open ${address} with the same password as before.`,
-      `The copy is named ${version.name} now, also in the folder versions.`,
+      `The copy is now named ${version.name}, and so is its folder under “versions”.`,
       staged.output,
     ),
     next: listCopyCommands(cluster, site, version),

@@ -54,7 +54,7 @@ async function addKeys(context: PlanContext, wanted: Import, plan: Plan): Promis
   const kept = copy === undefined ? null : await vault.removedSites.find(name, site, copy);
   if (copy === undefined || kept === null || plan.changes.length === 0) return plan;
   if (mode === "preview") {
-    const note = `Until it goes live, the preview has the keys and settings of today's ${site}, and not those of the copy.`;
+    const note = `Until it goes live, the preview uses the current keys and settings of ${site}, not those saved with the copy.`;
     return { ...plan, summary: joinSentences(plan.summary, note) };
   }
 
@@ -72,7 +72,7 @@ async function addKeys(context: PlanContext, wanted: Import, plan: Plan): Promis
     ...plan,
     summary: joinSentences(
       plan.summary,
-      `Then ${site} gets back the keys and settings that it had when it was removed; settings that it has now stay.`,
+      `This also restores the keys and settings that ${site} had when it was removed. Settings that it has now are kept.`,
     ),
     losses: [...(plan.losses ?? []), ...replaced.map((key): Loss => ({ kind: "key", site, name: key }))],
     changes: [
@@ -92,7 +92,7 @@ async function restoreKeys(
   await run.services.turns?.hold();
   await run.step({ name: "restore keys", title: `Restore the keys and settings of ${site}` }, async () => {
     await run.services.vault.removedSites.restore(name, site, copy);
-    return { sentence: "Stored those that it had when it was removed.", changed: 1 };
+    return { sentence: "Stored the keys and settings that the site had when it was removed.", changed: 1 };
   });
   const cluster = await loadAppliedCluster(run.services, name);
   await recordMisses(run, cluster);

@@ -143,7 +143,7 @@ function offerNewAddress(
   const rename = { command: `${command} address=${from}`, label: `Replace ${from} in its data`.slice(0, 75) };
   return {
     ...result,
-    text: `${result.text ?? ""}\nIts data refers to ${from}, so its links lead there. To change them to ${to}, ${verbs[origin]} it with address=${from}.`,
+    text: `${result.text ?? ""}\nIts data refers to ${from}, so its links point to that domain. To change them to ${to}, ${verbs[origin]} it with address=${from}.`,
     next: [rename, ...(result.next ?? [])],
   };
 }

@@ -31,7 +31,7 @@ export async function requireEmptySite(
   if (!content.known)
     throw new OpsError({
       code: "content_unknown",
-      message: endSentence(`Nonet cannot tell whether ${site} has content, so it does not go on. ${content.why}`),
+      message: endSentence(`Nonet cannot tell whether ${site} has content, so it has stopped. ${content.why}`),
       state,
       hint: `Run the command again when /cluster status ${name} shows that storage and database work.`,
       next: [{ command: `/cluster status ${name}`, label: "Show the status" }],
@@ -41,13 +41,14 @@ export async function requireEmptySite(
   if (found.length === 0) return content.value;
 
   const known = sites.find((one) => one.name === site);
-  const owner = known === undefined ? `A former site ${site} has left` : `${site} already has`;
+  const owner = known === undefined ? `A former site named ${site} left behind` : `${site} already has`;
   throw new OpsError({
     code: "site_has_content",
     message: `${owner} ${joinWithAnd(found.map(nameContent))}, and /site add fills only an empty site.`,
     state,
     hint: joinSentences(
-      known === undefined && "Choose another name, or add it as php without a source, which serves what is there.",
+      known === undefined &&
+        "Choose another name, or add it as a php site without a source, to serve the existing content.",
       known?.source !== undefined && `/site deploy ${name} ${site} deploys its repository.`,
       describeImport(name, site),
     ),
@@ -56,4 +57,4 @@ export async function requireEmptySite(
 
 /** The way to other content for a site that has some. */
 export const describeImport = (cluster: string, site: string): string =>
-  `To replace its content and keep the current one for an undo, run /site import ${cluster} ${site} ADDRESS.`;
+  `To replace its content and keep the current content so that you can undo this, run /site import ${cluster} ${site} ADDRESS.`;

@@ -142,7 +142,7 @@ const commitWithoutRepositoryError = (): OpsError =>
 const hasRepositoryError = (cluster: string, { name, app }: HostedSite): OpsError =>
   new OpsError({
     code: "site_has_content",
-    message: `${name} is a ${app} site with a repository already, and /site add changes neither.`,
+    message: `${name} is already a ${app} site with a repository. /site add cannot change its application or its repository.`,
     state: "Nothing was changed.",
     hint: `/site deploy ${cluster} ${name} deploys that repository. ${describeImport(cluster, name)}`,
   });
@@ -163,7 +163,7 @@ function refuseTakenDomain({ name, site, sites }: Blueprint, wanted: AddInput): 
     throw new OpsError({
       ...refusal,
       message: `${domain} belongs to the unnamed site under the older key “site” in nonet.yaml.`,
-      hint: `Remove it from “site.domains”, reload Nonet, run /cluster build ${name} and add the site again. The unnamed site's files and database stay where they are; /site import takes an archive of them.`,
+      hint: `Remove it from “site.domains”, reload Nonet, run /cluster build ${name} and add the site again. The unnamed site's files and database stay where they are; you can import an archive of them with /site import.`,
     });
   const owner = sites.find(({ domains }) => domains.includes(domain));
   // Among several sites, the one with this domain may be another customer's, whose name stays unsaid.
@@ -171,14 +171,14 @@ function refuseTakenDomain({ name, site, sites }: Blueprint, wanted: AddInput): 
     throw new OpsError({
       ...refusal,
       message: `${domain} is already a domain of ${owner.name}.`,
-      hint: `To put this on that site, use its name: /site add ${name} ${owner.name} ${domain} ${wanted.app}${wanted.from === undefined ? "" : " ADDRESS"}.`,
+      hint: `To set up that existing site, use its name: /site add ${name} ${owner.name} ${domain} ${wanted.app}${wanted.from === undefined ? "" : " ADDRESS"}.`,
     });
 }
 
 const nameTakenError = ({ name, domains }: HostedSite): OpsError =>
   new OpsError({
     code: "bad_site",
-    message: `There is a site ${name} already, for ${domains.join(", ")}.`,
+    message: `A site named ${name} already exists, for ${domains.join(", ")}.`,
     state: "Nothing was changed.",
     hint: "Choose another name, or add the domain with /site change.",
   });

@@ -121,16 +121,16 @@ export function offerPreview(
   key: string,
 ): HelpfulResult {
   const address = `https://${findOwnDomain(site)}${previewPath(key)}`;
-  const live = undoOptions === undefined ? "is unchanged" : `keeps its content, with ${nameServer(site)}`;
+  const live = undoOptions === undefined ? "is unchanged" : `keeps its content, and is served by ${nameServer(site)}`;
   return {
     ok: true,
     verdict: `${name.replace(/^the /, "The ")} is ready as a preview of ${site.name}; the live site ${live}`,
     text: joinLines(
       text.trim(),
-      `Open ${address} to see it. It sends no mail and reaches no other service until it goes live.`,
+      `Open ${address} to see it. Until it goes live, it sends no mail and cannot connect to other services.`,
       describeRest(version.part),
       undoOptions !== undefined &&
-        `If you drop the preview, /site change ${cluster.blueprint.name} ${site.name} ${undoOptions} gives the site its former server.`,
+        `If you drop the preview, /site change ${cluster.blueprint.name} ${site.name} ${undoOptions} returns the site to its former web server.`,
     ),
     next: listGoLiveCommands(cluster, site, version),
     manualStep: `look at the preview. If it is right, make it live with ${formatImportCommand(cluster, site, version.name)}`,

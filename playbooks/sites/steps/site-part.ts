@@ -7,7 +7,7 @@ import type { SitePart } from "#features/hosting/sites/ops/site-version.ts";
 export const OnlyOption = z
   .enum(["database", "files"])
   .optional()
-  .describe("make only the database or only the files live; the rest keeps every write");
+  .describe("make only the database or only the files live; the other part stays as it is");
 export type OnlyOption = z.infer<typeof OnlyOption>;
 
 export const wholeSite: SitePart = { database: true, files: true };
@@ -30,7 +30,7 @@ export function describePart({ database, files }: SitePart): string {
 /** A sentence about what going live leaves alone; empty for the whole site. */
 export function describeRest(part: SitePart): string {
   if (part.database === true && part.files === true) return "";
-  return `Going live replaces only ${describePart(part)}; everything else keeps every write.`;
+  return `Going live replaces only ${describePart(part)}; everything else keeps its current data.`;
 }
 
 /** What visitors notice while a part goes live. */

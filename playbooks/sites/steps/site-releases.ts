@@ -109,7 +109,7 @@ export async function prepareRelease(run: Run, cluster: Cluster, { site, release
   if (ready.length > 0) return ready;
   throw new OpsError({
     code: "no_web_server",
-    message: "No web server could take the release.",
+    message: "The release could not be installed on any web server.",
     state: "The release was not activated.",
     hint: `Run /cluster status ${cluster.blueprint.name}.`,
   });

@@ -21,12 +21,12 @@ const isHosted = ({ blueprint }: Cluster, key: string): boolean => blueprint.sit
 /** For the plan. */
 export function describeStoppedJobs(cluster: Cluster, key: string) {
   if (!isHosted(cluster, key))
-    return { sentence: "Nonet runs no jobs for it, and its database events go on.", explanation: [] };
+    return { sentence: "Nonet runs no jobs for it, and its database events keep running.", explanation: [] };
   return {
     sentence: "Stops its cron jobs, workers and database events.",
     explanation: [
       "A worker has 90 seconds to finish its task, and is then killed. A cron job or event that is running may finish.",
-      "Its files and database stay. Backups, certificates, SFTP, deploys and the delivery of queued mail go on.",
+      "Its files and database are kept. Backups, certificates, SFTP, deploys and the delivery of queued mail keep working.",
     ],
   };
 }
@@ -36,9 +36,9 @@ export async function stopJobs(run: Run, cluster: Cluster, site: string): Promis
   if (!isHosted(cluster, site)) return "";
   try {
     await run.step(
-      { name: "hold jobs", title: "Hold the cron jobs, workers and database events" },
+      { name: "hold jobs", title: "Suspend the cron jobs, workers and database events" },
       async (context) => ({
-        sentence: "None of them starts any more.",
+        sentence: "No new cron job, worker or database event will start.",
         changed: await holdJobs(context, cluster, site),
       }),
     );

@@ -97,7 +97,8 @@ async function explainFailure(context: PlanContext, cluster: Cluster, site: Host
     message: `The switch of ${site.name} failed. ${failure.message}`,
     ...(progress !== "not begun"
       ? {
-          state: "It may have begun, so visitors may get the old content or the new one. Nothing of either is deleted.",
+          state:
+            "The switch may have begun, so visitors may get either the old or the new content. Neither is deleted.",
           hint: `The web servers try each minute to finish a switch that has begun. After that, ${undo} undoes it.`,
         }
       : { state: "The live site is unchanged.", hint: "Run the same command again." }),

@@ -115,7 +115,7 @@ export async function warnOfOtherCode(
       : []),
     ...(part.database !== false && others.length > 0
       ? [
-          `The database of the copy may have been migrated by other code than the live one (${joinWithAnd(others)}). The live code may fail with it.`,
+          `The database of the copy may have been migrated by code that differs from the live code (${joinWithAnd(others)}). The live code may not work with that database.`,
         ]
       : []),
   ];

@@ -150,7 +150,7 @@ export async function takeBackSite(
   const cluster = { ...applied, blueprint: withThisSite(applied.blueprint, former) };
   await rollOutSite(steps, cluster, {
     name: "sites",
-    title: "Take the change back",
+    title: "Roll back the change",
     site: former.name,
     stagesOf: siteStagesFrom(changed),
   });

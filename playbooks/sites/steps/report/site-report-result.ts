@@ -128,7 +128,7 @@ function describeTraffic(
   { period, traffic, needsBuild }: SiteReportInput,
   formatMoment: (at: number) => string,
 ): string[] {
-  const setUp = needsBuild ? ["Requests are counted after the next /cluster build."] : [];
+  const setUp = needsBuild ? ["Request counting starts with the next /cluster build."] : [];
   if (traffic.totals === null) return ["Requests were not counted in this period.", ...setUp];
 
   const { gaps } = traffic;
@@ -140,7 +140,7 @@ function describeTraffic(
     ...(gaps.length > maxGaps ? [`  … and ${pluralize(gaps.length - maxGaps, "later gap")}, which --json lists`] : []),
   ];
   return [
-    "Requests include those for files and those by crawlers, but no health checks.",
+    "The count includes requests for static files and requests from crawlers, but not health checks.",
     ...(isShifted ? [`They are counted by the hour, here from ${formatSpan(traffic.period)}.`] : []),
     ...(gaps.length > 0 ? gapLines : []),
     ...setUp,
@@ -151,7 +151,7 @@ function describeStorage(
   { storage: { last, unmeasuredDays } }: SiteReportInput,
   formatMoment: (at: number) => string,
 ): string[] {
-  if (last === null) return ["No measurement of storage is kept for this period; one is kept for each day."];
+  if (last === null) return ["There is no storage measurement for this period; Nonet keeps one measurement per day."];
   const gap =
     unmeasuredDays === 0 ? "" : ` The peak leaves out ${pluralize(unmeasuredDays, "day")} without a measurement.`;
   return [`Files and database were measured at ${formatMoment(last.at)}.${gap}`];

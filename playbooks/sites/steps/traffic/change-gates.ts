@@ -33,7 +33,7 @@ export async function closeSites(run: Run, cluster: Cluster, sites: readonly str
   const balancers = nodesWith(cluster, "lb");
   await run.services.turns?.hold();
   await run.step(
-    { name: "close", title: `Save that ${names} ${sites.length === 1 ? "is" : "are"} closed` },
+    { name: "close", title: `Record that ${names} ${sites.length === 1 ? "is" : "are"} closed` },
     async (context) => {
       for (const lb of balancers) await requireGates(context, cluster, lb, names);
       for (const site of sites) await run.services.clusters.setSiteClosed(name, site, true);
@@ -59,7 +59,7 @@ async function requireGates(context: PlanContext, cluster: Cluster, lb: Node, si
   throw new OpsError({
     code: "cannot_close",
     node: lb.name,
-    message: `It cannot close ${site}, so any visitor could reach an installer. ${found.known ? "Its configuration is outdated." : found.why}`,
+    message: `This load balancer cannot close ${site} to visitors, so any visitor could reach an installer. ${found.known ? "Its configuration is outdated." : found.why}`,
     state: "The live site is unchanged.",
     hint: `${found.known ? `Run /cluster build ${name}` : `Bring ${lb.name} back; /cluster status ${name} shows how`}. Then run the command again.`,
   });
@@ -116,9 +116,9 @@ export async function openSite(
       ...(isClosed ? withReload(openSiteItem(key)) : []),
     ];
   });
-  await run.step({ name: "open", title: "Save that it is open" }, async () => {
+  await run.step({ name: "open", title: "Record that the site is open" }, async () => {
     const hasPause = endsPause && (await loadBlueprint(run, name)).pauses?.[key] !== undefined;
-    if (!hasPause && !(await isStored())) return { sentence: "The blueprint does not close it." };
+    if (!hasPause && !(await isStored())) return { sentence: "The blueprint does not mark the site as closed." };
     if (hasPause) await run.services.clusters.setSitePause(name, key, null);
     await run.services.clusters.setSiteClosed(name, key, false);
     return { sentence: "Saved it in the blueprint.", changed: 1 };

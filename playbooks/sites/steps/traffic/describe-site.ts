@@ -32,10 +32,10 @@ export async function describeGates(context: PlanContext, cluster: Cluster) {
   const pauses = findPauses(cluster.blueprint, balancers);
   const closed = findClosedSites(cluster.blueprint, balancers);
   const notes = [
-    ...closed.map((site) => `${site} is closed: only its private link leads in`),
+    ...closed.map((site) => `${site} is closed: it can be reached only through its private link`),
     ...[...pauses].map(([site, until]) =>
       isEndless({ until: until / 1000 })
-        ? `${site} is paused without an end, with its jobs; /site resume ${cluster.blueprint.name} ${site} ends that`
+        ? `${site} is paused indefinitely, and so are its jobs; /site resume ${cluster.blueprint.name} ${site} ends the pause`
         : `${site} is paused until ${formatDateTime(until)}`,
     ),
   ];

@@ -73,14 +73,14 @@ export const PauseDuration = z
   .string()
   .refine(
     (text) => text === forever || isFlagDuration(text),
-    `${durationRule}; “${forever}” pauses the site and its jobs without an end`,
+    `${durationRule}; “${forever}” pauses the site and its jobs indefinitely`,
   )
   .describe(`how long, such as 30m, 2h or 7d; “${forever}” also stops its jobs`)
   .meta({ examples: ["30m"], suggestions: ["30m", "2h", "1d", "7d", forever] });
 
 /** Expiry of a flag that is set now, in seconds since 1970. */
 export function chooseExpiry(run: Run, duration: string): Promise<number> {
-  return run.step({ name: "end", title: "Set the end", value: z.int() }, () => {
+  return run.step({ name: "end", title: "Set the end time", value: z.int() }, () => {
     const end = run.services.clock.now() + Duration.parse(duration);
     return Promise.resolve({ sentence: compose`${asDateTime(end)}.`, value: Math.ceil(end / 1000) });
   });
