@@ -42,7 +42,9 @@ const maxLines = 15;
 
 export function formatTimeline(lines: readonly string[]): Pick<NoticeInput, "timeline"> {
   const rest =
-    lines.length > maxLines ? [`and ${lines.length - maxLines} more, which /watch status lists while they last`] : [];
+    lines.length > maxLines
+      ? [`and ${lines.length - maxLines} more, which /watch status lists until they are resolved`]
+      : [];
   return lines.length === 0 ? {} : { timeline: [...lines.slice(0, maxLines), ...rest].join("\n") };
 }
 

@@ -66,7 +66,7 @@ export class BlindnessAlarm {
     this.#spells.set(cluster, { lastedMs: 0 });
     if (this.#isRaised.get(cluster) === false || this.#resolving.has(cluster)) return;
     const resolving = notices
-      .resolve(keyOf(cluster), "Nonet reports faults again.", `Nonet monitors ${cluster} again`)
+      .resolve(keyOf(cluster), "Nonet can report faults again.", `Nonet monitors ${cluster} again`)
       .then(() => void this.#isRaised.set(cluster, false))
       .catch((error: unknown) => onError(error, cluster))
       .finally(() => this.#resolving.delete(cluster));
@@ -124,9 +124,9 @@ function createNotice(cluster: string, { lastedMs, error }: BlindSpell): NoticeI
     cluster,
     title: `Nonet cannot monitor ${cluster}`,
     text: [
-      `No check of its nodes has been completed for ${formatDuration(lastedMs)}, so Nonet reports no faults.`,
+      `No check of its nodes has been completed for ${formatDuration(lastedMs)}, so Nonet cannot report faults.`,
       ...reason,
-      "The cluster still fails over by itself. Check its status by hand, read Nonet's log, and restart Nonet if this lasts.",
+      "The cluster still fails over by itself. Check its status by hand, read Nonet's log, and restart Nonet if this continues.",
     ].join(" "),
     next: [{ command: `/cluster status ${cluster}`, label: "Show status" }],
     facts: writeCardParts({

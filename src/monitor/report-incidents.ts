@@ -138,8 +138,8 @@ function describeCard(
   const [flapping] = states;
   const text =
     flapping === undefined
-      ? "Its alerts have ended. The card is closed once the next checks find nothing either."
-      : `It keeps coming back (${describeFlapping(flapping)}): ${flapping.alert.title}. The card is closed after ${formatDuration(stableMs)} without a change.`;
+      ? "The alerts of this incident have ended. This card will be closed if the next checks also find no problem."
+      : `The problem keeps coming back (${describeFlapping(flapping)}): ${flapping.alert.title}. This card will be closed after ${formatDuration(stableMs)} without a change.`;
   const headline = `${describeRecovery(observation, incident)}${flapping === undefined ? "" : ", for now"}`;
   const impact = describeVisitorImpact(observation, ["measured"]);
   return { ...cause, title: headline, headline, impact, text, next: null, more: [], wait: null };

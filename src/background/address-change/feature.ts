@@ -11,7 +11,7 @@ import { forBuiltClusters, type Feature } from "../feature.ts";
 export function checkAddressChange({ floating }: Cluster, change: AddressChange): CheckResult {
   if (change.stale.length === 0) return checkResult();
   const title = describeStaleDomains(change);
-  const text = `Change each A record to ${floating.lb.address} at your DNS provider. This alert ends once admin1 no longer gets the old address, which can take as long as the TTL.`;
+  const text = `Change each A record to ${floating.lb.address} at your DNS provider. This alert ends once admin1's DNS lookups no longer return the old address, which can take as long as the TTL.`;
   return checkResult(createAlert("dns stale", {}, { title, text }));
 }
 

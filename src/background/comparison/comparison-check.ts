@@ -20,7 +20,7 @@ function checkDifferences(cluster: string, last: TableComparison | undefined): A
     {},
     {
       title: `Tables differ between the databases: ${nameTables(last.different)}`,
-      text: `Sites used the rows of ${listDifferences(last)[0]?.found.active}, the active database when that was found. A takeover changes them, and backups may be wrong.`,
+      text: `Sites used the rows of ${listDifferences(last)[0]?.found.active}, which was active when the difference was found. After a takeover they would see different rows, and backups may be wrong.`,
       diff: diffTables(last),
       next: findWayOut("unequal", cluster, last.standby),
       more: [{ command: `/inspect replication ${cluster}`, label: "Show the details" }, suggestComparison(cluster)],

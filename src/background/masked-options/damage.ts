@@ -39,7 +39,7 @@ function describeRepair(cluster: string, { site, option, isOnlyApplied }: Damage
 
 export function toDamageNotice(cluster: string, damage: readonly Damage[]): NoticeInput {
   const sites = [...new Set(damage.map(({ site }) => site))];
-  const cause = `An earlier release mistook a value for a secret, and stored ${secretMask} in its place, or xn--nvgaaa in a domain.`;
+  const cause = `An earlier version of Nonet mistook a value for a secret, and stored ${secretMask} in its place, or xn--nvgaaa in a domain.`;
   return {
     topic: "watch",
     key: nameDamageNotice(cluster),

@@ -3,7 +3,7 @@ import { nightHoursOf, readPermit } from "#features/nights/records.ts";
 import { createNightJob } from "./job.ts";
 import { forBuiltClusters, type Feature } from "../feature.ts";
 
-const hint = "With “nights” in nonet.yaml, Nonet could have booted it without waking you.";
+const hint = "With “nights” in nonet.yaml, Nonet could have booted the node without waking you.";
 
 /** Unattended recovery: Nonet boots lost nodes and adds web servers, within limits that people have allowed. */
 export const nights: Feature = {

@@ -54,13 +54,14 @@ function findRateLimit(cluster: Cluster, log: NightLog, { task, node }: Task, no
   const runs = listEffectiveRuns(log);
 
   const wasBooted = runs.some((run) => run.task === "rejoin" && run.node === node && now - run.at < dayMs);
-  if (task === "rejoin" && wasBooted) return "Nonet has booted it once in the last 24 hours already";
+  if (task === "rejoin" && wasBooted) return "Nonet has already booted this node in the last 24 hours";
   if (task === "upgrade" && runs.some((run) => run.task === task && now - run.at < dayMs))
-    return "Nonet has installed updates tonight already";
+    return "Nonet has already installed updates tonight";
   if (task !== "shrink" && countRunsLeft(cluster, log, now) <= 0) {
-    return `Nonet has started ${maxRunsPerNight} runs tonight already`;
+    return `Nonet has already started ${maxRunsPerNight} runs tonight`;
   }
-  if (runs.some(({ at }) => now - at < hourMs)) return "Nonet's last run here was less than an hour ago";
+  if (runs.some(({ at }) => now - at < hourMs))
+    return "the last unattended run on this cluster was less than an hour ago";
   return null;
 }
 

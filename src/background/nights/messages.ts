@@ -12,11 +12,11 @@ type Note = NightLog["notes"][string];
 export const describeWithdrawal = (why: string): string => endSentence(`Withdrawn, because ${why}`);
 
 const taskVerbs = {
-  rejoin: "boots",
-  grow: "adds",
-  shrink: "deletes",
-  "scale-back": "deletes",
-  upgrade: "installs updates on",
+  rejoin: "boot",
+  grow: "add",
+  shrink: "delete",
+  "scale-back": "delete",
+  upgrade: "install updates on",
 };
 const outcomeLabels = { proven: "done", failed: "failed", dropped: "dropped", open: "under way" };
 
@@ -46,7 +46,7 @@ export function announceTask(
     severity: "warning",
     cluster,
     ignoresQuietHours: true,
-    title: `${cluster}: Nonet ${taskVerbs[task.task]} ${task.node === allNodes ? "all nodes" : task.node} at ${time} (${timezone})`,
+    title: `${cluster}: Nonet will ${taskVerbs[task.task]} ${task.node === allNodes ? "all nodes" : task.node} at ${time} (${timezone})`,
     text: proofs.join(" "),
     next: [
       suggestTask(cluster, task, "Now"),
@@ -67,14 +67,14 @@ export function writeNote(
   why: string,
   { isBootUseless }: { readonly isBootUseless: boolean },
 ): Note {
-  const explain = (problem: string) => endSentence(`${problem}, and Nonet left that alone, because ${why}`);
+  const explain = (problem: string) => endSentence(`${problem}, but Nonet did not act, because ${why}`);
   if (task.task === "upgrade")
     return { text: explain("Updates were pending"), next: suggestTask(cluster, task, "Install updates") };
   if (task.task !== "rejoin") {
-    return { text: explain("The web servers were full"), next: suggestTask(cluster, task, "Add a web server") };
+    return { text: explain("The web servers were overloaded"), next: suggestTask(cluster, task, "Add a web server") };
   }
 
-  const text = explain(`${task.node} was away`);
+  const text = explain(`${task.node} was down`);
   if (isBootUseless) return { text, next: { command: `/cluster status ${cluster}`, label: `Look at ${task.node}` } };
   return { text, next: suggestTask(cluster, task, `Boot ${task.node}`) };
 }
@@ -99,19 +99,19 @@ export function writeReport({ blueprint }: Cluster, log: NightLog, round: CheckR
 
   const needsPeople = next.length > 0;
   const successes = runs.filter(({ outcome }) => outcome === "proven").length;
-  const outlook = needsPeople ? "Something waits for you." : "Nothing waits for you.";
+  const outlook = needsPeople ? "Something needs your attention." : "Nothing needs your attention.";
   return {
     topic: "watch",
     key: `nights report:${cluster}`,
     severity: needsPeople ? "warning" : "info",
     cluster,
     ignoresQuietHours: true,
-    title: `${cluster}: report of the night`,
-    text: `Nonet has done ${pluralize(successes, "thing")} alone. ${outlook}`,
+    title: `${cluster}: overnight report`,
+    text: `Nonet completed ${pluralize(successes, "unattended run")}. ${outlook}`,
     facts: [
       ...runs.map((run) => describeRun(run, timezone)),
-      ...resolved.map(({ text }) => ["over by now", text] as const),
-      ...waiting.map(({ text }) => ["waits", text] as const),
+      ...resolved.map(({ text }) => ["now resolved", text] as const),
+      ...waiting.map(({ text }) => ["needs attention", text] as const),
     ],
     next,
   };

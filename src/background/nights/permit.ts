@@ -27,8 +27,8 @@ export async function checkPermit(dependencies: NightDependencies, blueprint: Bl
     key: endNoticeKey(cluster),
     severity: blueprint.nights === undefined ? "info" : "warning",
     cluster,
-    title: `${cluster}: Nonet no longer acts alone at night`,
-    text: `The reason: ${ended}. A node that stays off calls people after 15 minutes again.`,
+    title: `${cluster}: Nonet no longer starts unattended runs at night`,
+    text: `The reason: ${ended}. From now on, Nonet pages people if a node stays off for 15 minutes.`,
     next: [{ command: `/nights allow ${cluster}`, label: "Allow it again" }],
   });
 }
@@ -61,7 +61,7 @@ async function findReasonToEnd(
   const state = await readPermit(snapshots, blueprint, clock.now());
 
   if (!state.isValid) return state.why;
-  if (unauthorized !== undefined) return `${unauthorized}, who allowed it, no longer has permission`;
+  if (unauthorized !== undefined) return `${unauthorized}, who allowed unattended runs, no longer has permission`;
   return null;
 }
 

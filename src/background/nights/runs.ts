@@ -113,7 +113,7 @@ async function followRun(dependencies: NightDependencies, cluster: string, run: 
 
   const view = await findRunView(dependencies, cluster, run);
   if (view === undefined) {
-    return { ...run, outcome: "dropped", verdict: "Nonet was stopped before it began.", runId: null };
+    return { ...run, outcome: "dropped", verdict: "Nonet was stopped before the run began.", runId: null };
   }
 
   // A run that has to wait, as behind a lock, is dropped.
@@ -170,8 +170,8 @@ async function reportFailure(
     // Whoever cancelled the run is awake.
     severity: view.state === "cancelled" ? "warning" : "critical",
     cluster,
-    title: `${cluster}: Nonet's own run ${command} has failed`,
-    text: `${verdict} Nonet starts nothing by itself on any cluster until people allow it again.`,
+    title: `${cluster}: the unattended run ${command} has failed`,
+    text: `${verdict} Nonet will start no unattended runs on any cluster until they are allowed again.`,
     next: [
       ...(view.result?.next ?? []).slice(0, 2),
       { command: `/runs show ${shortId(view.id)}`, label: "Show run" },

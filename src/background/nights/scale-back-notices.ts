@@ -38,15 +38,15 @@ function describeDelay(
   const numbers = due.map(({ index }) => index);
   const scaleTo = (count: number) => `/cluster scale ${name} web ${count}`;
   const waiting = endSentence(
-    compose`Nonet has put off ${joinWithAnd(groupReturns(due).map(describeReturn))}, because ${why}`,
+    compose`Nonet has postponed ${joinWithAnd(groupReturns(due).map(describeReturn))}, because ${why}`,
   );
   return {
     topic: "watch",
     key: delayKey(name),
     severity: "warning",
     cluster: name,
-    title: `${name}: ${joinWithAnd(due.map(nameWeb))} ${due.length === 1 ? "stays" : "stay"} longer than booked`,
-    text: compose`${waiting} It goes on by itself once that changes; until then, each server is billed.`,
+    title: `${name}: ${joinWithAnd(due.map(nameWeb))} ${due.length === 1 ? "stays" : "stay"} longer than scheduled`,
+    text: compose`${waiting} Nonet will scale back automatically once it can. Until then, each server is still billed.`,
     next: [
       { command: `${scaleTo(Math.max(...numbers))} for 1d`, label: "Keep for another day" },
       { command: scaleTo(Math.min(...numbers) - 1), label: "Scale back now" },

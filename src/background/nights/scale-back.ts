@@ -40,7 +40,7 @@ export async function pursueReturn(
   const due = booked.filter(({ until }) => until.at <= now);
   const last = due.at(-1);
   if (last === undefined) {
-    await clearDelay(dependencies, name, "No web server is past its time any more.");
+    await clearDelay(dependencies, name, "No web server is overdue for deletion any more.");
     return log;
   }
 
@@ -58,7 +58,7 @@ export async function pursueReturn(
       await reportDelay(dependencies, cluster, due, { code: "busy", why: otherRunFirst }, { isExpected: true });
       return log;
     }
-    await clearDelay(dependencies, name, "The return has started; the run has a card of its own.");
+    await clearDelay(dependencies, name, "Scaling back has started; the run has a card of its own.");
     return startRun(dependencies, cluster, log, justified);
   });
 }
@@ -107,6 +107,7 @@ async function findOtherWork(
   if (intent !== null) return otherRunFirst;
 
   const ended = new Set<string | null>((await dependencies.engine.listChangesSince(name, since)).map(({ id }) => id));
-  if (runs.some(({ at, runId }) => at > since || ended.has(runId))) return `Nonet had a run here within ${period}`;
+  if (runs.some(({ at, runId }) => at > since || ended.has(runId)))
+    return `there was an unattended run on this cluster within ${period}`;
   return findOtherChange(dependencies, name, since, period);
 }

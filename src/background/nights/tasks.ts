@@ -29,9 +29,9 @@ interface Obstacle {
 }
 
 const tooEarly: Obstacle = { code: "too_early", why: "it was not yet time to act" };
-const undelivered: Obstacle = { code: "undelivered", why: "no chat has taken its announcement" };
+const undelivered: Obstacle = { code: "undelivered", why: "the announcement could not be delivered to any channel" };
 
-const plannedAnew = "the situation has changed, and Nonet watches it anew";
+const plannedAnew = "the situation has changed, and Nonet is reassessing it";
 
 const isObstacle = (result: Obstacle | JustifiedTask | NightLog): result is Obstacle => "code" in result;
 
@@ -194,9 +194,10 @@ function isTimeToAnnounce(intent: Intent, now: number, offSince: number | undefi
 
 function checkStartTime({ blueprint }: Cluster, task: Task, startsAt: number): Obstacle | null {
   const startsAtNight = isWithin(nightHoursOf(blueprint), startsAt);
-  if (isForDay(task) && startsAtNight) return { code: "too_late", why: "the day would have been over by its start" };
+  if (isForDay(task) && startsAtNight)
+    return { code: "too_late", why: "the run would have started after the end of the day" };
   if (isForNight(task) && !startsAtNight) {
-    return { code: "too_late", why: "the night would have been over by its start" };
+    return { code: "too_late", why: "the run would have started after the end of the night" };
   }
   return null;
 }

@@ -22,7 +22,7 @@ export const offerExport = (cluster: string, region: string): Alert =>
     "retired writes",
     {},
     {
-      title: `The retired machines in ${region} are back, with the writes after their last backup`,
+      title: `The retired machines in ${region} are back, and hold the writes made after their last backup`,
       next: { command: `/cluster export-retired ${cluster}`, label: "Export their last writes" },
       more: [{ command: `/cluster delete-retired ${cluster}`, label: "Delete them" }],
     },

@@ -30,7 +30,7 @@ const majority = 2;
 export function checkPairLeave(cluster: Cluster, node: Node, peer: Node, snapshot: PeerObservation): LeaveAssessment {
   const way = (trouble: Trouble) => wayOutCommand(cluster, trouble, peer.name);
   const refuseUnknown = (why: string) => {
-    const hint = `It must be active while ${node.name} is down. Bring it back first: ${snapshot.back ?? way("silent")}.`;
+    const hint = `${peer.name} must be active while ${node.name} is down. Bring ${peer.name} back first: ${snapshot.back ?? way("silent")}.`;
     return blockingFinding("peer_down", `The state of ${peer.name} is unknown: ${why}`, hint);
   };
   const { status, quorum, disk, sync } = snapshot;
@@ -63,7 +63,7 @@ export function checkPairLeave(cluster: Cluster, node: Node, peer: Node, snapsho
   if (serving === node.name)
     return { finding: `${node.name} is active, so ${peer.name} takes over first.`, active: true, member };
   if (serving !== peer.name) {
-    const retry = `Have Pacemaker try again: ${way("unused")}.`;
+    const retry = `To make Pacemaker try again: ${way("unused")}.`;
     return blockingFinding("no_holder", `Neither ${node.name} nor ${peer.name} is active.`, retry);
   }
   if (disk !== undefined && !hasWholeCopy(disk.value)) {

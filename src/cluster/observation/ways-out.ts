@@ -49,14 +49,14 @@ export function troubleOf(machine: string): Trouble {
 }
 
 export const describeHostOutage = ({ name }: Pick<Node, "name">): string =>
-  `Linode is repairing the host of ${name}, and nothing can boot it until that is done; status.linode.com and your tickets say when.`;
+  `Linode is repairing the host of ${name}, and the node cannot be booted until the repair is done. See status.linode.com and your tickets for when that will be.`;
 
 /** What can be done about a node while Linode repairs its host, as sentences. */
 export function describeHostRepair(cluster: string, { name, role }: Pick<Node, "name" | "role">): string {
   const meanwhile = {
-    admin: `To do without it, move to a new machine: ${findWayOut("altered", cluster, name).command}.`,
-    web: `If the others cannot carry the load, add one: /cluster scale ${cluster} web.`,
-    pair: `If its peer has not taken over, ${findWayOut("lost", cluster, name).command} lets it.`,
+    admin: `To avoid waiting, move ${name} to a new machine: ${findWayOut("altered", cluster, name).command}.`,
+    web: `If the other web servers cannot carry the load, add one: /cluster scale ${cluster} web.`,
+    pair: `If its peer has not taken over, ${findWayOut("lost", cluster, name).command} allows the takeover.`,
   }[role === "admin" || role === "web" ? role : "pair"];
   return `${describeHostOutage({ name })} ${meanwhile}`;
 }

@@ -17,7 +17,7 @@ export function answerWithRun(run: RunView): Response {
   const name = `Run ${shortId(run.id)}`;
   const { result, failure } = run;
   if (run.finishedAt === null)
-    return respond(503, `${name} has not ended yet: ${describeProgress(run)}.`, { "Retry-After": "1" });
+    return respond(503, `${name} has not finished yet: ${describeProgress(run)}.`, { "Retry-After": "1" });
 
   if (run.state === "done" && result?.ok === true)
     return respond(200, `${name} succeeded. ${endSentence(plainText(result.verdict))}`);
@@ -33,8 +33,8 @@ export function answerWithRun(run: RunView): Response {
 }
 
 function describeProgress({ state, steps }: RunView): string {
-  if (state === "queued") return "it waits for other runs";
-  if (state === "waiting") return "it waits for a person's approval";
+  if (state === "queued") return "it is waiting for other runs";
+  if (state === "waiting") return "it is waiting for a person's approval";
   const step = steps.at(-1);
   return step === undefined ? "it is starting" : `its last step is “${step.title}”`;
 }

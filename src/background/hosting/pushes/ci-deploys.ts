@@ -44,7 +44,7 @@ export function createCiRoutes({ services, engine, log }: CiDependencies): Route
     if (site === undefined || !(await hasToken(request, cluster, name))) {
       log.warn({ cluster, site: name }, "rejected a deploy from CI without a valid token");
       await auditRefusal({ cluster: site ? cluster : null, site: site ? name : null, reason: "no valid token" });
-      return respond(401, "This is not the deploy token of a site here.", { "WWW-Authenticate": "Bearer" });
+      return respond(401, "This deploy token does not match any site here.", { "WWW-Authenticate": "Bearer" });
     }
     const refuse = (reason: string, answer: Response) =>
       auditRefusal({ cluster, site: name, reason }).then(() => answer);

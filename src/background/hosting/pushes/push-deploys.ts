@@ -42,7 +42,7 @@ export function createPushRoutes({ services, engine, log }: PushDependencies): R
 
     const pushes = listPushes(request, body);
     const push = pushes.find((candidate) => findReasonToIgnore(site, candidate) === null) ?? pushes[0];
-    if (push === undefined) return respond(200, `Pushes deploy ${name} from now on.`);
+    if (push === undefined) return respond(200, `From now on, pushes will deploy ${name}.`);
 
     const reason = findReasonToIgnore(site, push);
     if (reason !== null) return respond(200, reason);
@@ -70,13 +70,13 @@ export function createPushRoutes({ services, engine, log }: PushDependencies): R
     log.warn({ cluster, site }, "rejected a push without a valid signature");
     const target = siteExists ? { cluster, site } : { cluster: null, site: null };
     await auditRefusal({ ...target, reason: "no valid signature" });
-    return respond(401, "The secret of this webhook is not that of a site here.");
+    return respond(401, "The secret of this webhook does not match any site here.");
   }
 
   async function refuseReplay(cluster: string, site: string): Promise<Response> {
     log.warn({ cluster, site }, "rejected a push that was deployed before");
     await auditRefusal({ cluster, site, reason: "repeated" });
-    return respond(409, `This push was deployed before. To deploy again, run /site deploy ${cluster} ${site}.`);
+    return respond(409, `This push has already been deployed. To deploy again, run /site deploy ${cluster} ${site}.`);
   }
 
   return { "/push/:cluster/:site": { maxBodyBytes, handle: handleWebhook } };
@@ -87,5 +87,5 @@ function findReasonToIgnore({ name, source }: HostedSite, { ref, after }: Push):
   if (source === undefined) return `${name} has no repository, so pushes do not deploy it.`;
   if (/^0+$/.test(after)) return `${ref} was deleted, and ${name} stays as it is.`;
   if (ref === `refs/heads/${source.ref}` || ref === `refs/tags/${source.ref}`) return null;
-  return `${name} comes from ${source.ref}, so a push to ${ref} changes nothing.`;
+  return `${name} is deployed from ${source.ref}, so a push to ${ref} changes nothing.`;
 }

@@ -34,13 +34,13 @@ export function checkAdminLeave(
   const needsVote = (role: PairRole) => views.some((view) => view.node.role === role && livesOnVote(view));
   const dependent = incomplete.find((role) => !isGone || needsVote(role));
   if (dependent !== undefined) {
-    const finding = `Without ${node.name}, the ${dependent} pair could lose its quorum, because not both of its nodes are online.`;
+    const finding = `Without ${node.name}, the ${dependent} pair could lose its quorum, because at least one node of the pair is not online.`;
     return blockingFinding(
       "no_quorum",
       finding,
       `Repair the ${dependent} pair first; see /cluster status ${cluster.blueprint.name}.`,
     );
   }
-  if (incomplete.length === 0) return { finding: "All pairs are complete and keep quorum without it." };
-  return { finding: `It does not answer, and ${joinWithAnd(incomplete)} cannot get quorum without it.` };
+  if (incomplete.length === 0) return { finding: `All pairs have both nodes, and keep quorum without ${node.name}.` };
+  return { finding: `${node.name} does not answer, and ${joinWithAnd(incomplete)} cannot get quorum without it.` };
 }

@@ -51,7 +51,7 @@ export function routeServers({ name, regions, network }: Pick<Blueprint, "name" 
   if (number === undefined) {
     throw new OpsError({
       code: "unknown_data_centre",
-      message: `Nonet does not know Linode's number of the data centre ${regions.cluster}, so the balancers cannot announce their public address.`,
+      message: `Nonet does not know Linode's ID for the data centre ${regions.cluster}, so the load balancers cannot announce their public address.`,
       state: "Nothing was changed.",
       hint: `Look it up in Linode's guide "Configure failover on a Compute Instance" (column ID) and put it into the blueprint of ${name} as network.dataCentre, or choose one of: ${Object.keys(dataCentres).join(", ")}.`,
     });

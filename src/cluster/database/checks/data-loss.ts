@@ -30,17 +30,21 @@ export function assessDatabaseLoss(
   const newer = pending.find((update) => update.name.startsWith("mariadb-"));
   if (newer !== undefined) {
     const hint = `Run /cluster upgrade ${name} first. If ${node.name} is broken, install the update on ${active.name} by hand, which interrupts writes.`;
-    const finding = `A new machine gets ${newer.name} ${newer.candidate}, but ${active.name} has ${newer.installed}; data cannot be copied between versions.`;
+    const finding = `A new machine would get ${newer.name} ${newer.candidate}, but ${active.name} has ${newer.installed}; data cannot be copied between versions.`;
     return refuseLoss("other_version", finding, hint);
   }
   if (!snapshot.own.known || snapshot.own.value === null) {
     const why = snapshot.own.known ? "MariaDB does not answer there" : snapshot.own.why.replace(/\.$/, "");
-    return unknownLoss(`The data of ${node.name} is unknown (${why}); whatever ${active.name} lacks is lost for good.`);
+    return unknownLoss(
+      `The data of ${node.name} is unknown (${why}); whatever ${active.name} lacks will be lost permanently.`,
+    );
   }
   const orphans = difference(holdings(snapshot.own.value), holdings(snapshot.writer.value));
   if (orphans.length === 0)
-    return noLoss(`${active.name} has all data of ${node.name}, and the only copy until the rebuild is done.`);
-  const hint = `Save them and synchronize both with /node rejoin ${name} ${node.name}, then run the command again.`;
+    return noLoss(
+      `${active.name} has all the data of ${node.name}, and will hold the only copy until the rebuild is done.`,
+    );
+  const hint = `Save these transactions and synchronize both databases with /node rejoin ${name} ${node.name}, then run the command again.`;
   return refuseLoss(
     "only_copy",
     `${node.name} has ${countTransactions(orphans)} transactions that ${active.name} lacks (${formatGtidRange(orphans)}).`,

@@ -137,6 +137,6 @@ function suggestRepair(
     const next = { command: `/cluster plan ${cluster}`, label: "Compare the files" };
     return { text: "The value comes from a file in /etc/mysql. Correct it there, and restart that node.", next };
   }
-  const text = `Somebody used SET GLOBAL on ${changed.name}. Set it back, or restart that node.`;
+  const text = `Somebody used SET GLOBAL on ${changed.name}. Restore the old value, or restart that node.`;
   return { text, next: findWayOut("stray", cluster, changed.name) };
 }

@@ -93,9 +93,9 @@ export const isLagging = ({ readOnly, source }: DatabaseState): boolean =>
 export const isAboutLag = (finding: Finding): boolean => isOfKind(finding, "database lag");
 
 const slowWorkTexts: Readonly<Record<SlowWork, string>> = {
-  lock: "it waits for a lock that one of its sessions holds",
-  search: "it searches for the rows to change, which is slow in a table without a key",
-  alter: "it repeats an ALTER TABLE",
+  lock: "it is waiting for a lock that one of its sessions holds",
+  search: "it is searching for the rows to change, which is slow in a table without a key",
+  alter: "it is replaying an ALTER TABLE",
 };
 
 /**
@@ -138,7 +138,7 @@ function checkFilters({ name }: Node, { readOnly, source, wasFiltered }: Databas
       ...finding,
       reason: reason
         ? `it has the replication filter ${reason}`
-        : "a replication filter or an unfinished repair has skipped some",
+        : "a replication filter or an unfinished repair has skipped some rows",
     },
   ];
 }
@@ -150,12 +150,13 @@ function checkReplication(cluster: Cluster, node: Node, state: DatabaseState): F
   const peer = peerOf(cluster, node);
   const wrong = (message: string): Finding => problem("database replication", { node: name }, message);
   const stopped = (reason: string): Finding[] => [{ ...wrong(`${name} does not replicate`), reason }];
-  if (source === null) return stopped("it has no source");
+  if (source === null) return stopped("it has no replication source");
   const reasons: string[] = [];
   const word = source.receives === "No" ? "" : `, its state is ${source.receives}`;
   if (source.receives !== "Yes")
-    reasons.push(`it does not receive from ${peer?.name}${word}${describeError(source.receiveError)}`);
-  if (source.applies !== "Yes") reasons.push(`it stopped applying at ${source.at}${describeError(source.applyError)}`);
+    reasons.push(`it is not receiving changes from ${peer?.name}${word}${describeError(source.receiveError)}`);
+  if (source.applies !== "Yes")
+    reasons.push(`it stopped applying changes at ${source.at}${describeError(source.applyError)}`);
   if (reasons.length > 0) return stopped(reasons.join("; "));
   if (source.host !== peer?.privateIp)
     return [wrong(`${name} replicates from ${source.host} instead of ${peer?.name}`)];

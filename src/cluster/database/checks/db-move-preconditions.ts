@@ -63,13 +63,13 @@ function requireState(cluster: string, node: Node, databases: readonly DatabaseO
   return blockingFinding(
     "not_known",
     `The database state of ${node.name} is unknown: ${database.known ? "MariaDB does not answer." : database.why}`,
-    `Have Pacemaker start it again: ${findWayOut("unused", cluster, node.name).command}.`,
+    `To make Pacemaker start MariaDB again: ${findWayOut("unused", cluster, node.name).command}.`,
   );
 }
 
 function checkWriter({ cluster, from, to, findings }: Pair) {
   const restart = `Restart ${to.node.name}, which stops its writes: ${findWayOut("stray", cluster, to.node.name).command}.`;
-  const compare = `Have Pacemaker compare both: ${findWayOut("unused", cluster, from.node.name).command}.`;
+  const compare = `To make Pacemaker compare both databases: ${findWayOut("unused", cluster, from.node.name).command}.`;
   const open = `It was made read-only by hand. To accept writes again, run “mariadb -e 'SET GLOBAL read_only=0'” on ${from.node.name}.`;
   const stop = findStop(findings, [
     ["database two", "two_writers", () => restart],
@@ -82,7 +82,7 @@ function checkWriter({ cluster, from, to, findings }: Pair) {
 function checkReplication({ cluster, to, findings }: Pair) {
   const repair = findWayOut("unequal", cluster, to.node.name).command;
   const way = `Synchronize both databases: ${repair}. /inspect replication ${cluster} shows the cause.`;
-  const copy = `Remove the filter from its configuration files, if it is there, and give it a new copy: ${repair}.`;
+  const copy = `Remove the filter from the standby's configuration files, if it is there, and copy the data to the standby again: ${repair}.`;
   const stop = findStop(findings, [
     ["database filtered", "filtered", () => copy],
     ["database replication", "not_replicating", () => way],
@@ -106,7 +106,7 @@ function checkLag({ cluster, to: { node, state } }: Pair) {
  */
 export const describeCatchUp = (node: Node, state: DatabaseState): string | undefined =>
   isLagging(state)
-    ? `${describeLag(node, state)}. The move waits while ${node.name} catches up; if it cannot, writes also pause for the lag that is left.`
+    ? `${describeLag(node, state)}. The failover waits while ${node.name} catches up; if it cannot, writes also pause for the remaining lag.`
     : undefined;
 
 function checkSemiSync({ cluster, from, to }: Pair) {
@@ -121,7 +121,7 @@ function checkSemiSync({ cluster, from, to }: Pair) {
 }
 
 function checkErrant({ cluster, from, to, findings }: Pair) {
-  const way = `To save them and copy the data of ${from.node.name}: ${findWayOut("unequal", cluster, to.node.name).command}.`;
+  const way = `To save these transactions and copy the data of ${from.node.name}: ${findWayOut("unequal", cluster, to.node.name).command}.`;
   const stop = findStop(findings, [["database errant", "errant", () => way]]);
   return stop ?? { finding: `None: ${from.node.name} has all transactions of ${to.node.name}.` };
 }

@@ -61,9 +61,10 @@ export function describeLongWork(work: readonly OpenTransaction[]): string[] {
     return one.host === "localhost" ? "stays" : "reads";
   });
   return [
-    own && `The move waits for Nonet's own ${nameSessions(own)}.`,
-    writes && `The move waits for ${nameSessions(writes)}, and rolls back what makes no progress for ${restSeconds} s.`,
-    reads && `The move ends what only reads: ${nameSessions(reads)}.`,
+    own && `The failover waits for Nonet's own ${nameSessions(own)}.`,
+    writes &&
+      `The failover waits for ${nameSessions(writes)}, and rolls back any transaction that makes no progress for ${restSeconds} s.`,
+    reads && `The failover terminates sessions that are only reading: ${nameSessions(reads)}.`,
   ].filter((sentence) => sentence !== undefined);
 }
 
@@ -73,7 +74,7 @@ export function describeLongWork(work: readonly OpenTransaction[]): string[] {
  */
 export function describeApplier(work: readonly OpenTransaction[]): string | undefined {
   const blockers = listBlockers(work);
-  if (blockers.length > 0) return `it waits for a lock of ${nameSessions(blockers)}`;
+  if (blockers.length > 0) return `it is waiting for a lock held by ${nameSessions(blockers)}`;
   const slow = work.find(
     ({ isApplier, ticks, table, seconds }) => isApplier && ticks > 0 && table !== "" && seconds > 0,
   );

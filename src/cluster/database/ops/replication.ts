@@ -171,7 +171,7 @@ export function createApplyError({ cluster, node, peer }: Replication["names"], 
     node,
     message: `It cannot apply a transaction of ${peer}: ${describeSqlError(error)}.`,
     state: `${peer} still accepts writes, but ${node} cannot take over.`,
-    hint: `${repair.command} gives ${node} a new copy.`,
+    hint: `${repair.command} copies the data to ${node} again.`,
     next: [repair],
   });
 }

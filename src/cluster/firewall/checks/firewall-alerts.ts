@@ -43,7 +43,7 @@ function describeExposure(
     ipFamilies.flatMap((family) => listExposedPorts(cluster, node, family, declared[family], real[family]));
   const [port, ...others] = new Set(listPorts(running));
   if (port === undefined)
-    return listPorts(saved).length === 0 ? {} : { headline: `a restart opens ${node.name} to the internet` };
+    return listPorts(saved).length === 0 ? {} : { headline: `a restart would open ${node.name} to the internet` };
   if (others.length > 0) return { headline: `${node.name} is open to the internet` };
   const what = node.role === "db" && port === databasePort ? "database" : `port ${port}`;
   return { headline: `${node.name}'s ${what} is open to the internet` };

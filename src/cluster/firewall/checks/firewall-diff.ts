@@ -66,9 +66,10 @@ export function diffRules(
       sign === "-"
         ? describeEffect(rules, leaveOut(old, same.slice(0, at)), leaveOut(old, same.slice(0, at + 1)))
         : describeEffect(rules, leaveOut(current, same.slice(at)), leaveOut(current, same.slice(at + 1)));
-    if (effect === "" && line.includes(cutComment)) return "concerns connections that outlast their opening";
+    if (effect === "" && line.includes(cutComment))
+      return "affects connections that remain after a temporary opening expires";
     // The sample packets cover little outgoing traffic, so an OUTPUT rule may have an effect that they miss.
-    return effect || (line.startsWith("-A OUTPUT ") ? "concerns what this node sends" : "has no effect");
+    return effect || (line.startsWith("-A OUTPUT ") ? "affects this node's outgoing traffic" : "has no effect");
   };
   const lines = shown.flatMap((change) => format(change, explain(change)));
   const rest = changes.length > maxRules ? [`  … and ${pluralize(changes.length - maxRules, "more rule")}`] : [];

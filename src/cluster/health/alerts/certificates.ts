@@ -89,7 +89,7 @@ export function checkCertificates(holder: Holder, observed: Observed<Certificate
   );
 }
 
-const browsersWarn = { but: "the browsers of visitors may warn of it" };
+const browsersWarn = { but: "visitors' browsers may show a certificate warning" };
 
 function checkChain({ name, clock }: Holder, what: string, chain: readonly Validity[], now: number): Alert | null {
   const isOfSite = what.startsWith(ofSite);

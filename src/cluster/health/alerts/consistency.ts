@@ -47,7 +47,7 @@ export function checkConsistency(observation: ClusterObservation): CheckResult {
 function adviseOnLoss(observation: ClusterObservation, { kind, node }: AlertSubject): string {
   const absent = observation.observations.find((one) => one.node.name === node && one.failure !== null);
   if (kind !== "sync waits" || absent === undefined || !queryWitnesses(observation, absent).isOff) return "";
-  return ` Bring ${node} back. If it is dead, /node confirm-dead accepts the loss.`;
+  return ` Bring ${node} back. If it is dead, /node confirm-dead accepts the loss of its latest writes.`;
 }
 
 /**

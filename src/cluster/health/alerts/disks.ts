@@ -70,7 +70,7 @@ function addHelp(
   const inspect = { command: `/inspect disk ${name} ${node.name}`, label: "Show what is large" };
   if (path === mountPoint) {
     const next = suggestScaling(name, node, formatStorage(storageMb * 2).replace(" ", ""));
-    return { ...alert, text: compose`${alert.text} Sites then cannot save files.`, next, more: [inspect] };
+    return { ...alert, text: compose`${alert.text} Sites cannot save files on a full disk.`, next, more: [inspect] };
   }
   const large = (largest?.entries ?? []).filter(({ kind }) => kind !== "file").toSorted((a, b) => b.bytes - a.bytes);
   const named = large.slice(0, 3).map((one) => `${one.path} ${formatSize(one.bytes)}`);
@@ -87,11 +87,11 @@ function addHelp(
 }
 
 const consequences: Readonly<Record<Node["role"], string>> = {
-  lb: "Uploads through it then fail, and its logs are lost.",
-  web: "The load balancers then leave this web server out.",
-  db: "Its database then stops writing.",
-  nfs: "Its logs are then lost, and Pacemaker may fail there.",
-  admin: "Takeovers, which it records, may then fail.",
+  lb: "When the disk is full, uploads through this load balancer fail, and its logs are lost.",
+  web: "When the disk is full, the load balancers stop using this web server.",
+  db: "When the disk is full, the database stops writing.",
+  nfs: "When the disk is full, the node's logs are lost, and Pacemaker may fail there.",
+  admin: "When the disk is full, takeovers may fail, because this node records them.",
 };
 
 export const suggestScaling = (cluster: string, { role }: Node, size: string): SuggestedCommand => ({

@@ -97,12 +97,12 @@ function findRemedy(cluster: Cluster, changes: readonly PlannedChange[]): Pick<A
   const [absent, ...others] = changes.map((change) => findAwaitedPeer(cluster, change));
   if (absent !== undefined && !others.includes(undefined)) {
     return {
-      text: `A build can change that only once ${absent} is back in service.`,
+      text: `A build can correct these differences only after ${absent} is back in service.`,
       next: findWayOut("unused", name, absent),
     };
   }
   return {
-    text: "Somebody changed that by hand, or Nonet was updated. A changed file may keep its service from starting again. A build overwrites it, as the diff shows.",
+    text: "Somebody made a manual change, or Nonet was updated. A changed file may keep its service from starting again. A build overwrites the changes, as the diff shows.",
     next: findWayOut("different", name, ""),
   };
 }

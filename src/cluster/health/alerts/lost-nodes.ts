@@ -98,14 +98,14 @@ function weighOwnAlert(
     return {
       ...alert,
       severity: "warning",
-      paging: `People are called if an outage lasts, or if ${node.name} is still away ${until}.`,
+      paging: `Nonet pages people if an outage persists, or if ${node.name} is still not back ${until}.`,
     };
   }
   const isSeen = queryWitnesses(observation, { node }).isSeen === true;
   // The peer still sees the node, so the pair works, although Nonet cannot reach that node.
   if (isSeen) return alert;
   if (isServed !== true) return { ...alert, severity: "critical" };
-  return { ...alert, severity: "critical", text: compose`${alert.text} Nobody has brought it back.` };
+  return { ...alert, severity: "critical", text: compose`${alert.text} Nobody has brought ${node.name} back.` };
 }
 
 /**

@@ -85,8 +85,8 @@ function describeEffect(cluster: Cluster, node: Node, type: string): string {
 function describeAbsence(cluster: Cluster, node: Node): string {
   if (node.role === "web" || node.role === "admin") return "The cluster runs without it.";
   if (isOnlyEntrance(cluster, node))
-    return `All sites are down with it, unless /cluster build ${cluster.blueprint.name} has added the floating address by then.`;
-  return `If it is active then, its peer takes over. To avoid the interruption, run /failover ${node.role} beforehand.`;
+    return `All sites go down with it, unless /cluster build ${cluster.blueprint.name} has added the floating address by then.`;
+  return `If it is the active node at that time, its peer takes over. To avoid the interruption, run /failover ${node.role} beforehand.`;
 }
 
 function checkPair(role: PairRole, planned: readonly PlannedMaintenance[]): Alert | null {

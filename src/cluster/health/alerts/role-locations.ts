@@ -57,7 +57,7 @@ export function roleHolder(observation: ClusterObservation, role: PairRole): str
 export function describeHolder(observation: ClusterObservation, subject: AlertSubject): string | undefined {
   const role = pairRoles.find((one) => one === subject.role);
   const holder = role && roleHolder(observation, role);
-  return role && holder && `${holder} is the active ${activeRoleLabels[role]} now, and can stay so.`;
+  return role && holder && `${holder} is now the active ${activeRoleLabels[role]}, and can remain active.`;
 }
 
 /**

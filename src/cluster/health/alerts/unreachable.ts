@@ -36,8 +36,8 @@ function allUnreachableAlert({ cluster, observations, provider }: ClusterObserva
   const text = !provider.known
     ? `Linode does not answer either, so Nonet's own network has probably failed. Its address may also have changed: ${lockout}`
     : running === 0
-      ? "Linode says that none of its machines runs, so visitors are not served."
-      : `Linode says that ${running} of ${cluster.nodes.length} machines run, so Nonet's own address has probably changed: ${lockout}`;
+      ? "Linode says that none of the cluster's machines is running, so visitors are not served."
+      : `Linode says that ${running} of ${cluster.nodes.length} machines are running, so Nonet's own address has probably changed: ${lockout}`;
   return createAlert(
     "reach",
     {},
@@ -65,11 +65,11 @@ function describeStandIn(observation: ClusterObservation, node: Node): string {
       ? "No other node can replace it."
       : `${endSentence(describeDrain(out))} It does not take over.`;
   }
-  if (node.role === "web") return `The load balancers leave ${node.name} out.`;
+  if (node.role === "web") return `The load balancers send no requests to ${node.name}.`;
   const isServed = isRoleServed(observation, node.role);
   if (isServed === undefined) return `It is unknown whether ${able.name} is active.`;
   return isServed
-    ? `${able.name} runs the pair alone. Another failure would cause an outage.`
+    ? `${able.name} is the only working node of the pair. Another failure would cause an outage.`
     : `${able.name} has not taken over yet.`;
 }
 
@@ -94,7 +94,7 @@ function explainLoss(
     };
   }
   const text = isInPair
-    ? `${peerOf(cluster, node)?.name} still sees its peer, so the pair works, but Nonet cannot check or change that node.`
+    ? `${peerOf(cluster, node)?.name} still sees its peer, so the pair works, but Nonet cannot check or change ${node.name}.`
     : describeStandIn(observation, node);
   const standIn = findDrainedStandIn(observation, node.role);
   return {

@@ -97,7 +97,7 @@ const findOwner = (observations: readonly NodeObservation[], who: string): strin
 function checkRouting({ cluster, provider }: ClusterObservation, holders: readonly string[]) {
   const { address } = cluster.floating.lb;
   if (lacksFloatingAddress(cluster)) {
-    const note = `there is no floating address, so the sites are served at lb1's own and lb2 cannot take over; /cluster build ${cluster.blueprint.name} asks Linode for one`;
+    const note = `there is no floating address, so the sites are served at lb1's own address and lb2 cannot take over; /cluster build ${cluster.blueprint.name} asks Linode for one`;
     return { text: "lb1, not floating", findings: [createFinding("note", note)] };
   }
   if (!provider.known) return { text: unknownCell, findings: [] };

@@ -21,15 +21,15 @@ const offerFailover = (cluster: string, label: string): SuggestedCommand => ({
 
 const waitingHelps = "Linode's regions have always come back, most within hours.";
 const advice: Readonly<Record<RegionVerdict | "no_backups", string>> = {
-  dark: `You can wait or leave. ${waitingHelps} Leaving restores the backups in another region, without what was written after them.`,
-  no_backups: `Only waiting helps, because the cluster has no backups to restore elsewhere. ${waitingHelps}`,
+  dark: `You can wait, or leave the region. ${waitingHelps} Leaving restores the backups in another region, without any data written since those backups.`,
+  no_backups: `You can only wait, because the cluster has no backups to restore elsewhere. ${waitingHelps}`,
   reached: `admin1 still reaches the region, so there is no reason to leave it. The route from Nonet has failed, or its address has changed: see “No node answers” in ${docsPath("troubleshooting/cluster-unreachable.md")}.`,
   admin_silent:
-    "admin1 does not answer either, so Nonet's own network may have failed, and it does not suggest leaving. Check the site from another network.",
+    "admin1 does not answer either, so Nonet's own network may have failed, and Nonet does not suggest leaving the region. Check the site from another network.",
   unmeasured:
-    "admin1 has no current result for the sites, so they may still be served, and Nonet does not suggest leaving. Check the site from another network.",
+    "admin1 has no current result for the sites, so they may still be served, and Nonet does not suggest leaving the region. Check the site from another network.",
   provider_silent:
-    "Linode's API does not answer either, so no machine can be created elsewhere. Wait for one of them, and see status.linode.com.",
+    "Linode's API does not answer either, so no machine can be created elsewhere. Wait for the region or the API to come back, and see status.linode.com.",
 };
 
 /** The alert about a region in which no node answers. `now` is in milliseconds since 1970. */
@@ -97,8 +97,8 @@ export function reportMove({ cluster }: ClusterObservation, isRunning: boolean):
       title,
       headline: title,
       text: isRunning
-        ? "The card of /failover region shows how far it is. This alert ends when the new machines serve visitors."
-        : "The new machines have taken over, but the restore on them has not ended. The same command continues where it has stopped.",
+        ? "The card of /failover region shows the progress. This alert ends when the new machines serve visitors."
+        : "The new machines have taken over, but the restore on them has not finished. Run /failover region again to resume it.",
       next: isRunning ? offerCheck(name) : offerFailover(name, "Continue the move"),
     },
   );
@@ -116,7 +116,7 @@ export function reportReturn({ cluster, observations }: ClusterObservation): Ale
     {
       title,
       headline: title,
-      text: "Wait: the pairs start by themselves. What is still wrong after some minutes gets a card of its own.",
+      text: "Wait: the pairs start by themselves. Any problem that remains after a few minutes gets a card of its own.",
       facts: [["Nonet", `reaches ${answering.length} of the ${nodes.length} nodes in ${regions.cluster}`]],
       next: offerCheck(name),
     },

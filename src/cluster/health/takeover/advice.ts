@@ -88,7 +88,7 @@ export function adviseOnObstacle(
       return bringBack;
     case "out of service":
       return {
-        help: canReturn ? `Do that, or bring ${lost.name} back.` : "",
+        help: canReturn ? `Return ${standby.name} to service, or bring ${lost.name} back.` : "",
         awaited: `somebody to return ${standby.name} to service`,
         next: findWayOut("unused", name, standby.name),
         more: canReturn ? [bringBack.next] : [],
@@ -96,7 +96,7 @@ export function adviseOnObstacle(
     case "missing writes":
     case "fencing failed": {
       const isLoss = obstacle.code === "missing writes";
-      const effect = compose`${asCommand(wayOutCommand(cluster, "lost", lost.name))} lets ${standby.name} take over${isLoss ? " and accepts the loss" : ""}.`;
+      const effect = compose`${asCommand(wayOutCommand(cluster, "lost", lost.name))} lets ${standby.name} take over${isLoss ? " and accepts the loss of any missing writes" : ""}.`;
       const awaited = isLoss
         ? `${lost.name} to become active, because only it is sure to have all writes`
         : `${lost.name} to be fenced`;
@@ -121,8 +121,8 @@ export function adviseOnObstacle(
     case "pacemaker":
       if (canReturn) return bringBack;
       return {
-        help: `Correct that on ${standby.name}.`,
-        awaited: `somebody to correct that on ${standby.name}`,
+        help: `Fix this problem on ${standby.name}.`,
+        awaited: `somebody to fix the problem on ${standby.name}`,
         next: { command: `/inspect pacemaker ${name}`, label: "Inspect pacemaker" },
       };
   }

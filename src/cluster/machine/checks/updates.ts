@@ -67,7 +67,7 @@ export function checkPendingRestarts(name: string, observed: Observed<Restarts>)
         {
           title: `${what} ${machine.length > 0 || services.length === 1 ? "needs" : "need"} a restart after updates`,
           text: `Old code is still running: ${joinWithAnd([...machine, ...services])}. /cluster upgrade restarts it.`,
-          facts: kernel === null ? [] : [["kernel", `${kernel.running} runs, ${kernel.newest} is installed`]],
+          facts: kernel === null ? [] : [["kernel", `${kernel.running} is running, ${kernel.newest} is installed`]],
         },
       ),
     );

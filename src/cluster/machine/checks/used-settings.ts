@@ -36,19 +36,19 @@ const groups: readonly { name: string; sources: readonly Compared[]; trouble: Tr
     name: "files",
     sources: ["file", "hold"],
     trouble: "altered",
-    text: "Somebody changed that on one node only. Make it the same on all, or rebuild the node that is wrong, which loses its own files.",
+    text: "Somebody made this change on one node only. Make all nodes match, or rebuild the node that is wrong. A rebuild deletes that node's local files.",
   },
   {
     name: "running",
     sources: ["corosync"],
     trouble: "stray",
-    text: "Somebody changed that while it ran. Set it back, or restart the node that is wrong.",
+    text: "Somebody changed this setting while Corosync was running. Restore the old value, or restart the node that is wrong.",
   },
   {
     name: "database",
     sources: ["replica", "database"],
     trouble: "altered",
-    text: "That did not replicate. Make it the same on both, or rebuild the node that is wrong, which gets a copy of the other.",
+    text: "This change did not replicate. Make both databases match, or rebuild the node that is wrong. A rebuild copies the data from its peer.",
   },
 ];
 
@@ -93,7 +93,7 @@ export function compareSettings(
         more,
         cause: suspects.join(),
         title: `${joinWithAnd(nodes)} differ in ${nameSome(found.map(({ name }) => name))}`,
-        diff: [formatHeading(`what the ${role} nodes use`), ...lines.slice(0, maxDiffLines), ...rest],
+        diff: [formatHeading(`the settings in use on the ${role} nodes`), ...lines.slice(0, maxDiffLines), ...rest],
         // A new table reaches the standby a moment later.
         ...(group === "database" && { confirmations: 2 }),
       },

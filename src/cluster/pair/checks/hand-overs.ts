@@ -21,7 +21,7 @@ function checkPair(observation: ClusterObservation, role: DataRole): CheckResult
       "handed over",
       { role, node },
       {
-        title: `${node} handed over, because its disk took no writes`,
+        title: `${node} handed over to its peer, because its disk stopped accepting writes`,
         // A disk that is still full or read-only has an alert of its own, which leads the incident with its button.
         next: findWayOut("unused", name, node),
         more: [{ command: `/inspect disk ${name} ${node}`, label: "Inspect disk" }],

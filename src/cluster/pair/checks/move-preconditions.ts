@@ -106,13 +106,13 @@ function checkHolder(move: Move): CheckOutcome {
   const [holder, ...others] = new Set(
     views.flatMap(({ status }) => (status.known ? [currentHolder(status.value)] : [])),
   );
-  const retry = `Have Pacemaker try again: ${wayOutCommand(cluster, "unused", from.name)}. To see what failed: /inspect pacemaker ${cluster.blueprint.name}.`;
+  const retry = `To make Pacemaker try again: ${wayOutCommand(cluster, "unused", from.name)}. To see what failed: /inspect pacemaker ${cluster.blueprint.name}.`;
   if (others.length > 0)
-    return blockingFinding("no_holder", `The nodes of the ${role} pair disagree which one is active.`, retry);
+    return blockingFinding("no_holder", `The nodes of the ${role} pair disagree about which one is active.`, retry);
   if (holder === from.name) return { finding: `${from.name} is active; ${to.name} will take over.` };
   if (holder !== to.name) return blockingFinding("no_holder", `No node of the ${role} pair is active.`, retry);
   const hint = `Choose ${from.name}, or leave out the node to use the standby.`;
-  return blockingFinding("is_current", `${to.name} is the active ${activeRoleLabels[role]} already.`, hint);
+  return blockingFinding("is_current", `${to.name} is already the active ${activeRoleLabels[role]}.`, hint);
 }
 
 function checkMembers(move: Move): CheckOutcome {
@@ -141,13 +141,13 @@ function refuseClockSkew(views: PairObservation["views"]): CheckOutcome | undefi
   const clocks = views.flatMap(({ node, clock }) => (clock.known ? [{ name: node.name, at: clock.value.at }] : []));
   const [slow, fast] = clocks.toSorted((a, b) => a.at - b.at);
   if (slow === undefined || fast === undefined || fast.at - slow.at < maxSkewMs) return undefined;
-  const finding = `The clock of ${fast.name} is ${formatDuration(fast.at - slow.at)} ahead of ${slow.name}'s, so Pacemaker would ignore the move.`;
+  const finding = `The clock of ${fast.name} is ${formatDuration(fast.at - slow.at)} ahead of ${slow.name}'s, so Pacemaker would ignore the failover.`;
   const hint = "Run “chronyc makestep” on the node whose clock is wrong, then run the command again.";
   return blockingFinding("wrong_clock", finding, hint);
 }
 
 function checkQuorum(move: Move): CheckOutcome {
-  const repair = `If it lost one more vote, the pair would stop. To start the missing services: ${wayOutCommand(move.cluster, "different", "")}.`;
+  const repair = `The pair would stop if it lost one more vote. To start the missing services: ${wayOutCommand(move.cluster, "different", "")}.`;
   const stops: Stops = (["pair corosync", "pair quorum", "pair votes"] as const).map((kind) => [
     kind,
     "no_quorum",
@@ -185,7 +185,7 @@ function checkFencing(move: Move): CheckOutcome {
   if (refusal !== undefined) return refusal;
   if (!isFencingEnabled(blueprint, move.role))
     return { finding: `Disabled for ${move.role} in the blueprint of ${blueprint.name}.` };
-  const restore = () => `/cluster build ${blueprint.name} restores token, agent and resources.`;
+  const restore = () => `/cluster build ${blueprint.name} restores the fencing token, agent and resources.`;
   const stops: Stops = [
     ["fencing off", "no_fencing", restore],
     ["fencing no device", "no_fencing", restore],
@@ -231,7 +231,7 @@ function checkProvider({ cluster: { blueprint }, role, views, machines }: Move):
       return blockingFinding(
         "no_fencing",
         `${node.name} cannot fence its peer: ${fencing.value}.`,
-        `Check LINODE_FENCE_TOKEN of Nonet, then restore token and agent with /cluster build ${blueprint.name}.`,
+        `Check Nonet's LINODE_FENCE_TOKEN, then restore the fencing token and agent with /cluster build ${blueprint.name}.`,
       );
     }
   }

@@ -120,7 +120,9 @@ export function findFencingProblems(cluster: Cluster, role: PairRole, status: Pa
   const findings: Finding[] = [];
   if (status.fencing !== isFencingEnabled(cluster.blueprint, role)) {
     const state = status.fencing ? "enabled" : "disabled";
-    findings.push(problem("fencing off", { role }, `fencing of the ${role} pair is ${state}, unlike in the blueprint`));
+    findings.push(
+      problem("fencing off", { role }, `fencing of the ${role} pair is ${state}, which differs from the blueprint`),
+    );
   } else if (status.fencing) findings.push(...findMissingDevices(nodesWith(cluster, role), status));
   if (status.maintenance) {
     const message = `the ${role} pair is in maintenance mode, so Pacemaker takes no action`;

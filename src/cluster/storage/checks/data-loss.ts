@@ -15,7 +15,9 @@ export function assessDiskLoss(
 ): DataLoss {
   const state = disk.known ? disk.value : null;
   if (state !== null && syncedStates.has(state.connection)) {
-    return noLoss(`${peer.name} has all data of ${node.name}, and the only copy until the rebuild is done.`);
+    return noLoss(
+      `${peer.name} has all the data of ${node.name}, and will hold the only copy until the rebuild is done.`,
+    );
   }
   if (state?.connection === "StandAlone") {
     const hint = `Compare both disks and choose the data to keep with /node rejoin ${blueprint.name} ${node.name}.`;
@@ -26,5 +28,7 @@ export function assessDiskLoss(
     );
   }
   const why = disk.known ? `its disk is ${state?.connection ?? "not up"}` : disk.why.replace(/\.$/, "");
-  return unknownLoss(`The data of ${node.name} is unknown (${why}); whatever ${peer.name} lacks is lost for good.`);
+  return unknownLoss(
+    `The data of ${node.name} is unknown (${why}); whatever ${peer.name} lacks will be lost permanently.`,
+  );
 }

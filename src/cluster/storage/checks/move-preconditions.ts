@@ -35,6 +35,6 @@ function checkHolders({ name }: Node, holders: Observed<readonly DiskHolder[]>):
   return blockingFinding(
     "busy",
     `The disk of ${name} is also mounted at ${path}${pid === null ? "" : `, by process ${pid}`}.`,
-    `${pid === null ? "Unmount it there" : "End that process"}, then run the command again.`,
+    `${pid === null ? "Unmount it there" : "Terminate that process"}, then run the command again.`,
   );
 }

@@ -50,8 +50,8 @@ function checkShare(node: QuotaNode, { site, usedMb, limitMb, inodes }: SiteShar
 
 function suggestRemedy({ role }: QuotaNode, lacksInodes: boolean): string {
   if (role === "web")
-    return "Restart its PHP with /service restart, which deletes its temporary files, or delete files in its home folder.";
+    return "Restart the site's PHP with /service restart, which deletes its temporary files, or delete files in its home folder.";
   return lacksInodes
-    ? "It has too many files. Delete those that it does not need, such as old sessions, or enlarge the storage with /cluster scale."
-    : "Delete files that it does not need, raise the site's “storageMb” in nonet.yaml, or enlarge the storage with /cluster scale.";
+    ? "The site has too many files. Delete those that it does not need, such as old sessions, or enlarge the storage with /cluster scale."
+    : "Delete files that the site does not need, raise the site's “storageMb” in nonet.yaml, or enlarge the storage with /cluster scale.";
 }

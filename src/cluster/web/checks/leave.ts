@@ -21,11 +21,11 @@ export function checkWebLeave({ blueprint }: Cluster, node: Node, pages: readonl
   const serving = working.flatMap(({ name, avoidedBy }) => (avoidedBy.length === 0 ? [name] : []));
   const [unused] = working;
   if (serving.length === 0 && unused !== undefined) {
-    const finding = `${unused.name} cannot stand in, because it gets no requests from ${joinWithAnd(unused.avoidedBy)}.`;
+    const finding = `${unused.name} cannot take over, because it gets no requests from ${joinWithAnd(unused.avoidedBy)}.`;
     return blockingFinding(
       "others_ill",
       finding,
-      `Return it first: ${wayOutCommand({ blueprint }, "unused", unused.name)}.`,
+      `Return it to service first: ${wayOutCommand({ blueprint }, "unused", unused.name)}.`,
     );
   }
   const [first] = pages.flatMap(({ name, missing, isUsed }) =>
@@ -35,7 +35,7 @@ export function checkWebLeave({ blueprint }: Cluster, node: Node, pages: readonl
     const finding = `${joinWithAnd(serving)} serve${serving.length === 1 ? "s" : ""} the site meanwhile.`;
     const unfinished = pages.flatMap(({ name, isUsed }) => (isUsed ? [] : [name]));
     if (unfinished.length === 0) return { finding };
-    return { finding: `${finding} ${joinWithAnd(unfinished)} never served and will not be used.`, unfinished };
+    return { finding: `${finding} ${joinWithAnd(unfinished)} never served visitors and will not be used.`, unfinished };
   }
   return blockingFinding(
     "others_ill",

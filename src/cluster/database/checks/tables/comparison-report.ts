@@ -68,8 +68,8 @@ function describeStandby(table: ComparedTable): string {
   const rows = describeRows(standbyRows, table);
   if (activeRows === null || standbyRows === null) return rows;
   if (kind !== undefined) return "defined differently";
-  if (verdict === "definition") return `${rows}, with other columns, keys, triggers or options`;
-  return activeRows === standbyRows ? `${rows}, with other values` : rows;
+  if (verdict === "definition") return `${rows}, with different columns, keys, triggers or options`;
+  return activeRows === standbyRows ? `${rows}, with different values` : rows;
 }
 
 /** Says why a table comparison failed, as a clause without a full stop. */

@@ -46,7 +46,7 @@ export const packedShare: Fact<number> = {
   name: "packed share",
   script: sh`${sendPython("cluster/database/programs/sample_packing.py")} /var/lib/mysql`,
   parse(output) {
-    if (!(Number(output) > 0)) throw unreadableFactError("The node did not report how well the database packs.");
+    if (!(Number(output) > 0)) throw unreadableFactError("The node did not report how well the database compresses.");
     return Number(output);
   },
   simulate: () => "0.3\n",

@@ -32,10 +32,10 @@ export function declareLostWrites(lost: LostWrites, { name, role }: Node): Loss 
 }
 
 export function describeLostWrites(lost: LostWrites, dead: Node, survivor: Node): string {
-  if (lost === "none") return `By the sync record, ${survivor.name} lacks no acknowledged write.`;
+  if (lost === "none") return `According to the sync record, ${survivor.name} has every acknowledged write.`;
   const missing =
     lost === "unknown"
-      ? `${survivor.name} may lack writes that ${dead.name} has acknowledged; since when is unknown.`
+      ? `${survivor.name} may lack writes that ${dead.name} has acknowledged. It is not known how far back they go.`
       : `${survivor.name} lacks writes that ${dead.name} has acknowledged ${formatSince(lost)}.`;
   return `${missing} They will be lost: to keep them, bring ${dead.name} back instead.`;
 }

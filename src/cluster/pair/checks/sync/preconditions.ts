@@ -23,7 +23,7 @@ export function refuseMoveByRecord(
   const record = findCurrentRecord(states);
   if (!isAhead(record, from.name)) return undefined;
   const finding = `${to.name} may lack writes that ${from.name} has acknowledged ${formatSince(record?.ahead[from.name])}.`;
-  return blockingFinding("not_synced", finding, `Wait until it has caught up, or synchronize both: ${rejoin}.`);
+  return blockingFinding("not_synced", finding, `Wait until it has caught up, or synchronize both nodes: ${rejoin}.`);
 }
 
 /**
@@ -37,7 +37,7 @@ export function refuseOnlyCopy(cluster: Cluster, node: Node, peer: Node, sync: O
   return blockingFinding(
     "only_copy",
     `${node.name} may have the only good copy: ${peer.name} may lack its writes ${formatSince(record?.ahead[node.name])}.`,
-    `Bring it back: ${wayOutCommand(cluster, "unused", node.name)}. If it is dead, accept the loss first: ${wayOutCommand(cluster, "lost", node.name)}.`,
+    `Bring ${node.name} back: ${wayOutCommand(cluster, "unused", node.name)}. If it is dead, accept the loss first: ${wayOutCommand(cluster, "lost", node.name)}.`,
   );
 }
 
@@ -51,5 +51,5 @@ export function refuseGoingAlone(cluster: Cluster, { name }: Node, sync: Observe
   if (findCurrentRecord([sync]) !== undefined || isAhead(findLastRecord([sync]), name)) return undefined;
   const why = state === "stopped" ? `${syncGuardUnit} does not run there` : "it cannot read the sync record on admin1";
   const hint = `Start the missing services first: ${wayOutCommand(cluster, "different", name)}.`;
-  return blockingFinding("no_fencing", `Writes would wait while ${name} is alone: ${why}.`, hint);
+  return blockingFinding("no_fencing", `Writes would be blocked while ${name} runs without its peer: ${why}.`, hint);
 }
