@@ -58,7 +58,7 @@ export async function maintainCustomCertificate(
   if (uncovered.length > 0 && !isOrdering(blueprint)) {
     return (
       `The certificate in ${file} does not cover ${joinWithAnd(uncovered)}. ` +
-      "Replace it, or add “email” beside “file” so that Nonet orders what is missing. Then reload Nonet."
+      "Replace it, or add “email” beside “file” so that Nonet orders the missing certificates. Then reload Nonet."
     );
   }
   if (covered.length === 0) {
@@ -80,7 +80,7 @@ function parseCustomCertificate(file: string, pem: Secret<string>): CustomCertif
   const certificateBlocks = blocks.filter((block) => block.includes("BEGIN CERTIFICATE"));
   if (certificateBlocks.length === 0) throw refuse("it has no certificate in PEM format");
   if (keyBlock === undefined) throw refuse("it has no private key in PEM format");
-  if (keyBlock.includes("ENCRYPTED")) throw refuse("its key has a passphrase; remove that with openssl pkey");
+  if (keyBlock.includes("ENCRYPTED")) throw refuse("its key has a passphrase; remove the passphrase with openssl pkey");
 
   const certificates = certificateBlocks.map((block) => new X509Certificate(block));
   const key = createPrivateKey(keyBlock);

@@ -221,7 +221,7 @@ function describeBlockedChallenge({ floating }: Cluster, hosts: readonly string[
   return (
     `The ACME challenge for ${joinWithAnd(hosts)} does not reach this cluster: ` +
     `DNS must point to the site's proxy, and the proxy must forward /.well-known/acme-challenge/ to ${floating.lb.address}, ` +
-    "by plain HTTP until the first certificate is there. Nonet then orders the certificate automatically."
+    "over plain HTTP until the first certificate is issued. Nonet then orders the certificate automatically."
   );
 }
 

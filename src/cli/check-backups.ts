@@ -36,7 +36,7 @@ export async function findBackupCheck(
       await requireBackupScopes(cloud, context);
       const region = backup?.region ?? (await chooseBackupRegion(cloud, blueprint, context));
       requireStorage(await cloud.storageRegions(context), region);
-      return `the Linode token may make buckets, and ${region} has object storage`;
+      return `the Linode token may create buckets, and ${region} has object storage`;
     } catch (error) {
       throw offerToDecline(error, name);
     }

@@ -32,7 +32,7 @@ export async function main(args: readonly string[], programs: Programs): Promise
   const script = shell === "list" ? (await listWords(words, programs)).join("\n") : scripts[shell];
   if (script === undefined) {
     const message = shell === "" ? "Which shell?" : `There is no completion for “${shell}”.`;
-    const hint = `It takes ${Object.keys(scripts).join(", ")}: ${formatCommandLine("completion", "bash")}`;
+    const hint = `Choose one of ${Object.keys(scripts).join(", ")}: ${formatCommandLine("completion", "bash")}`;
     throw new OpsError({ code: badUsage, message, hint });
   }
   if (script !== "") console.log(script);

@@ -178,7 +178,7 @@ async function checkLinode(
     await check("new machines", async (context) => {
       const { image } = systems[defaultSystem];
       const note = await checkAccount(cloud, image, context);
-      return note === "" ? `the account can create them from ${image}` : note;
+      return note === "" ? `the account can create machines from ${image}` : note;
     });
   }
   if (optional.length > 0) {
@@ -244,7 +244,7 @@ function explainEndedToken(error: unknown): never {
   if (!(error instanceof OpsError) || error.code !== "cloud_unauthorized") throw error;
   throw new OpsError({
     code: "no_fencing",
-    message: "Linode does not accept LINODE_FENCE_TOKEN: it has ended, was revoked or is misspelled.",
+    message: "Linode does not accept LINODE_FENCE_TOKEN: it has expired, was revoked or is misspelled.",
     hint: `Create one with ${fencingScope} and nothing else, restart Nonet, and take it to admin1 with /cluster build.`,
   });
 }

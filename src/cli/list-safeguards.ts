@@ -11,7 +11,9 @@ export async function listSafeguards(config: Config, env: NodeJS.ProcessEnv, isS
   const built = await peekAtState(config, env, (state) =>
     Promise.all(config.clusters.map(({ name }) => readBuiltSafeguards(state, name))),
   ).catch((error: unknown) => {
-    notes.push(`! What follows goes by nonet.yaml alone, because the store was not read: ${toFailure(error).message}`);
+    notes.push(
+      `! The following is based only on nonet.yaml, because the store was not read: ${toFailure(error).message}`,
+    );
     return null;
   });
   const lists = config.clusters.flatMap((wanted, at) => {

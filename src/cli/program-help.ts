@@ -77,7 +77,7 @@ export function checkArguments(name: string, args: readonly string[]): CheckedAr
   }
   const settings = { args: [...args], options, allowPositionals: true };
   const { tokens } = parseArgs({ ...settings, strict: false, tokens: true });
-  const explain = `${formatCommandLine(name, "--help")} shows what it takes.`;
+  const explain = `${formatCommandLine(name, "--help")} shows its options.`;
   for (const token of tokens) {
     if (token.kind === "option" && !Object.hasOwn(options, token.name)) {
       const [near] = findNearest(token.name, Object.keys(options));

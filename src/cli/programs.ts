@@ -14,30 +14,29 @@ export type Programs = Readonly<Record<string, Program>>;
 /** What `nonet NAME` takes. Each program reads its own arguments, after `checkArguments` has refused those not listed here. */
 export const programs: Programs = {
   init: {
-    summary: "sets Nonet up by questions, and writes nonet.yaml and .env",
+    summary: "sets up Nonet interactively, and writes nonet.yaml and .env",
     flags: {
       "--name CLUSTER": "name of the cluster; prod by default",
       "--region REGION": "Linode region of the cluster",
-      "--admin-region REGION": "another one, for the monitoring node",
+      "--admin-region REGION": "a different region, for the monitoring node",
       "--size SIZE": "small, medium or large",
       "--domain DOMAINS": "domains of the first site",
       "--certificates ANSWER":
-        "yes accepts the terms of Let's Encrypt; or no, or the ACME URL of another authority; has no default",
-      "--backups ANSWER": "yes by default, at the price of object storage; or their region; no declines them",
-      "--operators NETWORKS": "networks that may reach the nodes by SSH; one must hold this machine's address",
+        "yes (accepts Let's Encrypt's terms), no, or another certificate authority's ACME URL; no default",
+      "--backups ANSWER": "yes (the default; object storage is billed), no, or the region for the backups",
+      "--operators NETWORKS": "networks that may reach the nodes by SSH; one must include this machine's address",
       "--chat CHAT": "what to set up: slack, discord, both or none",
       "--slack-channel CHANNEL": "where in Slack the team changes and approves things",
       "--discord-server SERVER": "the Discord server, by name or id",
       "--discord-channel CHANNEL": "where in Discord the team changes and approves things",
-      "--person PERSON": "who may do what; can be given several times",
-      "--timezone ZONE":
-        "time zone of these people, or of all; by default that of their Slack profile, or of this machine",
+      "--person PERSON": "a person's name, role and accounts; can be repeated",
+      "--timezone ZONE": "time zone of these people, or of everyone; default: their Slack profile's, or this machine's",
       "--break-glass ANSWER": "yes lets one person approve alone in an emergency",
     },
     examples: {
-      "": "asks, checks each answer at once, and writes both files at the end",
+      "": "asks questions, checks each answer immediately, and writes both files at the end",
       "--certificates yes --chat slack --person 'alice admin slack=U024BE7LH'":
-        "for scripts: takes secrets from the variables that .env has, and never asks without a terminal",
+        "for scripts: reads secrets from variables named as in .env; asks nothing without a terminal",
     },
   },
   demo: {
@@ -45,7 +44,7 @@ export const programs: Programs = {
     flags: {
       "--real": "builds real machines here (Debian, root, 3 GB of memory), in the terminal",
       "--simulated": "simulates the machines, in the terminal",
-      "--once": "ends after the build, with one line of JSON",
+      "--once": "exits after the build, and prints one line of JSON",
       "--picture FILE": "saves the card of the build as PNG",
     },
     examples: {
@@ -66,10 +65,10 @@ export const programs: Programs = {
     examples: { "": "runs until you type exit, or stop it with SIGTERM" },
   },
   completion: {
-    summary: "prints what makes a shell complete programs, options, commands and clusters",
+    summary: "prints a shell completion script for programs, options, commands and clusters",
     operands: "bash|zsh|fish",
     examples: {
-      "bash > ~/.local/share/bash-completion/completions/nonet": "for bash, from the next shell on",
+      "bash > ~/.local/share/bash-completion/completions/nonet": "for bash; takes effect in new shells",
       'zsh > "${fpath[1]}/_nonet"': "for zsh",
       "fish > ~/.config/fish/completions/nonet.fish": "for fish",
     },
@@ -85,26 +84,26 @@ export const programs: Programs = {
     examples: {
       "'/cluster status prod'": "shows the state of a cluster",
       "'/cluster status' --help": "explains a command, with examples",
-      "'/cluster status prod' --json": "the same for scripts, as one line of JSON",
+      "'/cluster status prod' --json": "prints the state as one line of JSON, for scripts",
       "'/failover db prod' --yes": "also approves the plan",
     },
   },
   backup: {
-    summary: "copies the store to a new file while the bot works",
+    summary: "copies the store to a new file while the bot is running",
     operands: "FILE",
-    examples: { "nonet-2026-01-31.db": "also checks that the copy opens, and leaves nothing of one that fails" },
+    examples: { "nonet-2026-01-31.db": "also checks that the copy opens, and deletes a copy that fails" },
   },
   "recovery-sheet": {
-    summary: "prints what must be kept elsewhere, so that backups can be opened when everything is gone",
+    summary: "prints the sheet to keep elsewhere, which opens the backups if everything else is lost",
     operands: "[CLUSTER]",
     flags: { "--file FILE": "writes it to a new file that only you can read" },
     examples: {
-      prod: "shows the sheet, and asks for its word once you have kept it",
+      prod: "shows the sheet; once you have stored it, asks for the word printed on it",
       "prod --file sheet.txt": "for a printer or a password manager",
     },
   },
   restore: {
-    summary: "brings a bot back on a new machine, with a recovery sheet and a Linode token",
+    summary: "restores a bot on a new machine, with a recovery sheet and a Linode token",
     operands: "[FILE]",
     examples: {
       "": "asks for the lines of the sheet",
@@ -113,25 +112,25 @@ export const programs: Programs = {
   },
   rekey: {
     summary: "encrypts the store's secrets with a new key, while no bot runs",
-    examples: { "": "replaces the key file; for a key of your own, put the new one into NONET_NEW_KEY" },
+    examples: { "": "replaces the key file; if you supply your own key, set NONET_NEW_KEY to the new key" },
   },
   service: {
-    summary: "sets Nonet up as a service of systemd, or removes that",
+    summary: "installs Nonet as a systemd service, or removes the service",
     operands: "install|uninstall",
     examples: {
-      install: "takes nonet.yaml, .env and the store over; run again, it repairs what is missing",
-      uninstall: "never deletes store, key and configuration",
+      install: "takes over nonet.yaml, .env and the store; run it again to repair anything missing",
+      uninstall: "never deletes the store, the key or the configuration",
     },
   },
   update: {
-    summary: "brings another version of the service, with a copy of the store and a way back",
+    summary: "updates the service to another version, and copies the store so that you can roll back",
     operands: "[FILE|FOLDER|URL]",
     flags: { "--back": "returns to the version before the last update" },
     examples: {
-      "": "installs again what the service was installed from",
+      "": "updates from the source that the service was installed from",
       "nonet-0.5.0.tgz": "installs this package",
       "git+https://git.example.org/nonet.git": "installs from git",
-      "--back": "returns to the version before",
+      "--back": "returns to the previous version",
     },
   },
 };

@@ -13,9 +13,9 @@ export async function main(): Promise<number> {
   const given = env["NONET_NEW_KEY"];
   try {
     const count = await rekeyStore(store, config.stateDir, env, given);
-    console.log(`${pluralize(count, "secret")} in ${store.name} can be read with the new key only.`);
+    console.log(`${pluralize(count, "secret")} in ${store.name} can now be read only with the new key.`);
     const place = given === undefined ? "" : "Put the new key where the old one was. ";
-    console.log(`${place}Copies of the store from before still need the old key. Next: ${formatCommandLine("start")}`);
+    console.log(`${place}Earlier copies of the store still need the old key. Next: ${formatCommandLine("start")}`);
     return 0;
   } finally {
     await close();

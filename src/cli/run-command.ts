@@ -46,12 +46,12 @@ export async function main(args: readonly string[]): Promise<number> {
 }
 
 const serviceHint =
-  "It starts by itself within seconds. If not, systemctl status nonet says why; one that was stopped needs systemctl start nonet.";
+  "The service restarts automatically within seconds. If not, systemctl status nonet says why. If it was stopped, run systemctl start nonet.";
 
 /** systemd starts the service again, not the person who typed. */
 function explainLoss(error: unknown): never {
   if (!(error instanceof OpsError) || error.code !== "bot_gone") throw error;
-  throw new OpsError({ ...toFailure(error), hint: `${serviceHint} Then give the same command again.`, cause: error });
+  throw new OpsError({ ...toFailure(error), hint: `${serviceHint} Then run the same command again.`, cause: error });
 }
 
 /** Uses the running bot, demo or service; without one, a bot in this process until the command has finished. */
@@ -68,7 +68,7 @@ export async function withBot<T>(work: (socket: string, owner: string) => Promis
     const socket = socketPath(service.state);
     const running = await connectConsole(socket);
     running?.destroy();
-    if (running === undefined) throw serviceError("The service of Nonet does not run.", serviceHint);
+    if (running === undefined) throw serviceError("The Nonet service is not running.", serviceHint);
     return work(socket, serviceUser).catch(explainLoss);
   }
   // Imported only now: loading a bot takes longer than most commands of a running one.

@@ -34,7 +34,7 @@ function requireOne(id: number, purpose: string, all: readonly string[], candida
     code: "cloud_ambiguous_address",
     message: `Linode ${id} has the addresses ${joinWithAnd(all.toSorted())}, and neither the inventory nor Linode says which is ${purpose}.`,
     state: "Its addresses are unchanged.",
-    hint: "In Cloud Manager, on the Linode's Network tab, delete the addresses that were added and are not in use, or share the floating one with the other load balancer. Then run the same command again.",
+    hint: "In Cloud Manager, on the Linode's Network tab, delete the addresses that were added and are not in use, or share the floating address with the other load balancer. Then run the same command again.",
   });
 }
 
@@ -54,7 +54,7 @@ function inferGateway({ address, prefix }: { readonly address: string; readonly 
   if (prefix === 24) return address.replace(/\d+$/, "1");
   throw new OpsError({
     code: "cloud_no_address",
-    message: `Linode names no gateway for the address ${address}/${prefix}.`,
+    message: `Linode reports no gateway for the address ${address}/${prefix}.`,
     hint: "Ask Linode's support to correct that, then run the same command again.",
   });
 }

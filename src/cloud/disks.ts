@@ -24,9 +24,9 @@ export function rootSizeMb(planDiskMb: number, spec: NodeSpec): number {
   if (left >= smallestRootMb) return left;
   throw new OpsError({
     code: "cloud_disk_too_small",
-    message: `The data disk of ${spec.dataDiskMb ?? 0} MB leaves ${left} MB of the ${spec.type} for the system.`,
+    message: `The data disk of ${spec.dataDiskMb ?? 0} MB leaves ${left} MB for the system on the plan ${spec.type}.`,
     node: spec.label,
-    hint: "Choose a smaller data disk or a larger type.",
+    hint: "Choose a smaller data disk or a larger plan.",
   });
 }
 

@@ -104,7 +104,7 @@ function unauthorized(failure: CallFailure): Words {
 }
 
 const inBlueprint = (field: string): string =>
-  `Correct the ${field} in the blueprint; Linode's Cloud Manager lists those that exist.`;
+  `Correct the ${field} in the blueprint; Linode's Cloud Manager lists the valid values.`;
 
 /** What a refusal means, by the field that it names. */
 const fieldWords: Readonly<Record<string, Omit<Words, "why">>> = {

@@ -123,7 +123,7 @@ export async function runJob(client: LinodeClient, job: LinodeJob): Promise<void
   const event = await client.pollUntil(`the job ${job.action} of ${job.label} to start`, async (note) => {
     const all = await events(client, job.id);
     const other = all.find(({ status }) => activeStatuses.has(status));
-    note(other === undefined ? "no job under way" : describeJob(other));
+    note(other === undefined ? "no job in progress" : describeJob(other));
     const newEvent = all.find((candidate) => candidate.action === job.action && !known.has(candidate.id));
     return newEvent ?? ((await job.reached()) ? "reached" : null);
   });

@@ -26,8 +26,8 @@ export async function checkLinodeInterfaces(
     throw new OpsError({
       code: "cloud_different_interfaces",
       node: label,
-      message: `Its machine was upgraded to Linode Interfaces, and has these interfaces: ${found.join(", ") || "none"}.`,
-      state: "It is off.",
+      message: `The node's machine was upgraded to Linode Interfaces, and has these interfaces: ${found.join(", ") || "none"}.`,
+      state: "The machine is powered off.",
       hint: `In Linode's Cloud Manager, under Network, give it a public interface first${network}, and try again.`,
     });
   }

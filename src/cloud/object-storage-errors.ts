@@ -67,7 +67,7 @@ function describeClock(date: string | undefined, now: number): Words {
   const gap = `${String(Math.abs(minutes))} minutes ${minutes > 0 ? "ahead" : "behind"}`;
   return {
     code: "storage_clock",
-    why: `this machine's clock is ${Number.isNaN(minutes) ? "more than 15 minutes wrong" : gap}`,
+    why: `this machine's clock is ${Number.isNaN(minutes) ? "off by more than 15 minutes" : gap}`,
     hint: "Set the clock, and check time synchronisation with “timedatectl”.",
   };
 }
@@ -116,7 +116,7 @@ export function fileError(what: string, cause: Error): OpsError {
   return new OpsError({
     code: "file_unusable",
     message: `Could not ${what}: the disk of this machine failed (${cause.message}).`,
-    hint: "Free some disk space, or mend what else is reported. Then try again.",
+    hint: "Free some disk space, or fix the reported problem. Then try again.",
     cause,
   });
 }

@@ -50,6 +50,7 @@ export function readVersions(body: string): VersionPage {
   });
   const versions = [...page.Version.map(convert(false)), ...page.DeleteMarker.map(convert(true))];
   if (!page.IsTruncated) return { versions, next: null };
-  if (page.NextKeyMarker === undefined) throw new Error("the listing goes on, but does not say where");
+  if (page.NextKeyMarker === undefined)
+    throw new Error("the listing is truncated, but has no marker for the next page");
   return { versions, next: { "key-marker": page.NextKeyMarker, "version-id-marker": page.NextVersionIdMarker } };
 }

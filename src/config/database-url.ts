@@ -9,6 +9,6 @@ export function findOpenDatabase(env: Readonly<Record<string, string | undefined
   if (text === undefined || !URL.canParse(text)) return [];
   const { hostname, searchParams } = new URL(text);
   if (local.test(hostname) || ["sslmode", "ssl", "sslrootcert"].some((name) => searchParams.has(name))) return [];
-  const message = `whoever is on the way to ${hostname} can read and change the store, because nothing is encrypted; add ?sslmode=verify-full, or ?sslmode=disable to leave it so`;
+  const message = `anyone on the network path to ${hostname} can read and change the store, because nothing is encrypted; add ?sslmode=verify-full, or ?sslmode=disable to keep it unencrypted`;
   return [{ path: ["DATABASE_URL"], message }];
 }

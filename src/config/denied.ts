@@ -4,5 +4,5 @@ import { machineOwner } from "./state-dir.ts";
 export function explainDenied(path: string, cause: unknown): string | undefined {
   if (!(cause instanceof Error && "code" in cause && cause.code === "EACCES")) return undefined;
   const remedy = `chmod a+r ${path}, and chmod a+x for the folders above it; for the service, nonet service install does both`;
-  return `The user ${machineOwner} has no right to. Run ${remedy}. If it is a link, put the file itself there.`;
+  return `The user ${machineOwner} has no read permission. Run ${remedy}. If the path is a link, replace it with the file itself.`;
 }

@@ -18,7 +18,7 @@ function readBytes(path: string): Uint8Array | null {
     return readFileSync(path);
   } catch (cause) {
     if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return null;
-    const hint = "Start Nonet as the user whom the file belongs to, or in another folder.";
+    const hint = "Start Nonet as the user who owns the file, or in another folder.";
     throw new OpsError({ code: "bad_config", message: `${path} cannot be read.`, hint, cause });
   }
 }

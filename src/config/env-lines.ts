@@ -31,7 +31,7 @@ const afterName = (text: string): string => text.slice(text.indexOf("=") + 1);
 
 /** Cause and correction for a value that is cut. */
 export const describeCut = ({ name }: EnvLine): string =>
-  `${name} ends at its #; put the value in quotes, or a space before a comment`;
+  `${name} is cut off at the #; put the value in quotes, or put a space before a comment`;
 
 /** @throws OpsError `bad_config` for the first value in round quotes, which is not told because it may be a secret. */
 export function refuseRoundQuotes(lines: readonly EnvLine[], file: string): void {

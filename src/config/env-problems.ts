@@ -44,7 +44,7 @@ function findFileProblems(path: string): string[] {
     .filter((line) => line.name === undefined)
     .map((line) => {
       const name = known.find((each) => new RegExp(`^\\s*(export\\s+)?${each}\\b`, "i").test(line.text)) ?? "NAME";
-      return `${path}, line ${line.number}: it is ignored, because it is not like ${name}=value`;
+      return `${path}, line ${line.number}: it is ignored, because it does not have the form ${name}=value`;
     });
   const isPublic = (statSync(path).mode & 0o004) !== 0;
   return [

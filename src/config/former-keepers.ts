@@ -21,5 +21,5 @@ export const describeFormerKeepers = (before: readonly Files[], after: readonly 
     const people = [...new Set(former.map(([, name]) => name))];
     return people.length === 0
       ? []
-      : [`By SFTP, ${joinWithAnd(people)} can still do what the old file allowed: run /cluster build ${cluster.name}`];
+      : [`The old SFTP permissions of ${joinWithAnd(people)} still apply until you run /cluster build ${cluster.name}`];
   });

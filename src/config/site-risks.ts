@@ -48,6 +48,6 @@ function findShellWords({ build = [], migrate = [], cron = [], workers, commands
     const form = /[&|;<>~$`]|^\w+=/.test(line)
       ? `[sh, -c, ${JSON.stringify(line)}]`
       : `[${line.split(/\s+/).join(", ")}]`;
-    return [{ path, message: `no shell reads it, and it runs in the folder of the site; write ${form}` }];
+    return [{ path, message: `the command runs without a shell, in the site's folder; write ${form}` }];
   });
 }

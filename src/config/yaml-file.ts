@@ -109,7 +109,7 @@ const corrections: Readonly<Record<string, string>> = {
   BAD_ALIAS: "put the value in quotes",
   BAD_SCALAR_START: "put the value in quotes",
   BLOCK_AS_IMPLICIT_KEY: "put a value with a colon in quotes",
-  DUPLICATE_KEY: "the same key stands above; write it once, and several values as a list: [first, second]",
+  DUPLICATE_KEY: "the same key appears above; write it once, with several values as a list: [first, second]",
   MULTILINE_IMPLICIT_KEY: "write a colon and a space after each key",
   MULTIPLE_DOCS: "remove the line ---",
   TAB_AS_INDENT: "use spaces",

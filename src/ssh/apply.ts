@@ -148,7 +148,7 @@ function failure(node: string, batch: readonly Done[], last: Frame | undefined, 
   const done = before + (hasStarted ? last.index + (last.status === 0 ? 1 : 0) : 0);
   const output = last?.output ?? result.stdout + result.stderr;
   if (last?.status === undefined || last.status === 0) {
-    const state = `${tally(done, total)} ${hasStarted ? "The one that was running may have been done in part." : ""}`;
+    const state = `${tally(done, total)} ${hasStarted ? "The action that was running may be partly done." : ""}`;
     return scriptError(result.exit, { node, doing, state: state.trim(), output, secrets: knownSecrets });
   }
   const lockFailure = hasStarted ? undefined : lockError(node, changeLock, last);

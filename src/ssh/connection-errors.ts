@@ -6,16 +6,16 @@ export function hostKeyChangedError(endpoint: SshEndpoint, got: string | undefin
   const where = `${endpoint.host} port ${endpoint.port}`;
   const message =
     endpoint.hostKey.trim() === ""
-      ? `No host key is known for ${endpoint.node}, so ${where} cannot be told from an impostor.`
+      ? `No host key is known for ${endpoint.node}, so ${where} cannot be distinguished from an impostor.`
       : got === undefined
         ? `${where} no longer offers a host key of the kind that is pinned for ${endpoint.node}.`
-        : `${where} answers with another host key than the one that is pinned for ${endpoint.node} (got ${got}).`;
+        : `${where} answers with a different host key from the one that is pinned for ${endpoint.node} (got ${got}).`;
   return new OpsError({
     code: "host_key_changed",
     node: endpoint.node,
     message,
     state: "Nothing was sent to it.",
-    hint: "If the machine was rebuilt or replaced on purpose, put its new key into the inventory; if not, someone may be in between: do not go on.",
+    hint: "If the machine was rebuilt or replaced on purpose, put its new key into the inventory. If not, someone may be intercepting the connection: do not continue.",
   });
 }
 
@@ -25,7 +25,7 @@ export function accessDeniedError(endpoint: SshEndpoint, cause: unknown): OpsErr
     code: "ssh_denied",
     node: endpoint.node,
     message: `${endpoint.host} port ${endpoint.port} does not let ${endpoint.user} in with Nonet's SSH key.`,
-    hint: `Check that the public key stands in the node's authorized_keys of ${endpoint.user} and that sshd permits it.`,
+    hint: `Check that the public key is in the authorized_keys file of ${endpoint.user} on the node, and that sshd permits it.`,
     cause,
   });
 }
@@ -49,7 +49,7 @@ export function unreachableError(endpoint: SshEndpoint, cause: unknown): OpsErro
     code: "unreachable",
     node: endpoint.node,
     message: `${endpoint.host} port ${endpoint.port} cannot be reached over SSH: ${reason}.`,
-    hint: "Check that the machine runs and that its firewall lets Nonet in.",
+    hint: "Check that the machine is running and that its firewall lets Nonet in.",
     cause,
   });
 }

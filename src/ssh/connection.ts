@@ -159,7 +159,7 @@ export class PersistentConnection implements Connection {
     } catch (cause) {
       newLink?.close();
       const { code, message, hint } = toConnectError(this.#door, cause, signal);
-      if (code === "cancelled") throw cancelledError(this.node, "The new way in was not proven.");
+      if (code === "cancelled") throw cancelledError(this.node, "The new SSH access was not verified.");
       throw new OpsError({
         code: "prove_failed",
         node: this.node,

@@ -98,7 +98,7 @@ function parsed<T>(node: string, question: Question<T>, output: string, known: r
       message: cause instanceof OpsError ? message : `The answer about ${question.name} cannot be read: ${message}.`,
       hint:
         (cause instanceof OpsError ? cause.hint : undefined) ??
-        "The node may run another version of the tool than Nonet knows.",
+        "The node may run a version of the tool that Nonet does not know.",
     });
   }
 }
@@ -124,6 +124,6 @@ function tooLong(node: string, question: Question<unknown>) {
     code: "output_too_long",
     node,
     message: `The answer about ${question.name} and what follows it is longer than ${keep / 1024 / 1024} MiB.`,
-    hint: "Look at the node: something there has grown out of proportion.",
+    hint: "Check the node: something on it has grown unusually large.",
   });
 }

@@ -28,14 +28,14 @@ function describeExit(exit: ExitReason, doing: string) {
   const kinds = {
     exit: {
       code: "shell_failed",
-      message: `The shell on the node ended during ${doing}.`,
+      message: `The shell on the node exited during ${doing}.`,
       hint: "Look at the output; if it is empty, check the node's disk space and memory.",
     },
-    cancelled: { code: "cancelled", message: `It was cancelled during ${doing}.` },
+    cancelled: { code: "cancelled", message: `The command was cancelled during ${doing}.` },
     deadline: {
       code: "deadline",
-      message: `The deadline passed during ${doing}; it was stopped.`,
-      hint: "See in the output what it waited for; running the command again is safe.",
+      message: `The time limit was reached during ${doing}, so it was stopped.`,
+      hint: "Check the output to see what it was waiting for; running the command again is safe.",
     },
     lost: {
       code: "connection_lost",

@@ -51,7 +51,7 @@ export function sshTarget(connection: Connection, secrets: () => Iterable<string
     const stdin = sent === undefined || sent instanceof Uint8Array ? sent : reveal(sent);
     const output: Output = await connection.run({ script, ...(stdin === undefined ? {} : { stdin }) }, options);
     if (output.exit.kind === "exit") return { ...output, code: output.exit.code, known };
-    const state = "It may have been done in part.";
+    const state = "The operation may be partly done.";
     throw scriptError(output.exit, { node, doing, state, output: output.stdout + output.stderr, secrets: known });
   }
 
@@ -91,7 +91,7 @@ export function sshTarget(connection: Connection, secrets: () => Iterable<string
         code: "upload_failed",
         node,
         message: `${destination.path} could not be written (exit status ${code}).`,
-        state: "The file is as it was before.",
+        state: "The file is unchanged.",
         hint: "See the output for the reason: often a missing folder or a full disk.",
         output: excerpt(stderr, known),
       });
@@ -110,12 +110,12 @@ async function* streamed(
   const { exit, stderr } = yield* connection.stream(script, options);
   if (exit.kind === "exit" && exit.code === 0) return;
   const known = [...secrets()];
-  const state = "What it had sent is not all of it.";
+  const state = "The data that the node sent is incomplete.";
   if (exit.kind !== "exit") throw scriptError(exit, { node, doing: "a stream", state, output: stderr, secrets: known });
   throw new OpsError({
     code: "stream_failed",
     node,
-    message: `What was to be sent could not be read to its end (exit status ${exit.code}).`,
+    message: `The node could not read all of the data that it was to send (exit status ${exit.code}).`,
     state,
     hint: "See the output for the reason.",
     output: excerpt(stderr, known),

@@ -29,7 +29,7 @@ export async function rekeyStore(
   if (given === undefined && !isFile) {
     throw new OpsError({
       code: "bad_usage",
-      message: `The key comes from ${old.source}, where only you can replace it.`,
+      message: `The key comes from ${old.source}, so you must replace it there yourself.`,
       state: "Nothing was changed.",
       hint: "Generate a key with openssl rand -hex 32, set NONET_NEW_KEY to it and try again.",
     });

@@ -45,7 +45,7 @@ export async function serveHttp(
   for (const [path, { maxBodyBytes, handle }] of Object.entries(routes)) {
     const limit = bodyLimit({
       maxSize: maxBodyBytes,
-      onError: (context) => context.text(`This request is too large: it can have ${maxBodyBytes} bytes.\n`, 413),
+      onError: (context) => context.text(`This request is too large: the limit is ${maxBodyBytes} bytes.\n`, 413),
     });
     app.all(path, limit, ({ req }) => handle(req.raw));
   }

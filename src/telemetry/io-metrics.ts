@@ -16,7 +16,7 @@ export function createIoMetrics({ counter, histogram }: Metrics) {
   const calls = counter("nonet_linode_calls_total", `Requests to the Linode API; ${statusHelp}.`, "method", "status");
   const fateHelp = "fate is gone for permanent errors and again for a retry";
   const undelivered = counter("nonet_chat_failures_total", `Undelivered chat messages; ${fateHelp}.`, "chat", "fate");
-  const requests = counter("nonet_requests_total", "Requests of people; result is ok or the error.", "result");
+  const requests = counter("nonet_requests_total", "Requests from people; result is ok or the error.", "result");
   const limits = counter("nonet_chat_rate_limits_total", "Chat responses that limit the rate (429).", "chat");
   return {
     roundTrip: ({ kind, milliseconds, failed }: RoundTrip) => {

@@ -43,9 +43,9 @@ export async function openHosting(folder: string, operator: string, report: (lin
       await authority.leadTo(address);
       resolveAllTo(address);
       return [
-        `Sites: move one in as ${docsPath("sites/import-and-export.md")} says, under any domain.`,
-        `  SFTP takes the key ${file}${isUsual ? "" : ", so add -i with this path to the command"}.`,
-        "  An authority of the demo signs its certificate within a minute. To visit it from this machine:",
+        `Sites: import a site under any domain, as described in ${docsPath("sites/import-and-export.md")}.`,
+        `  For SFTP, use the key ${file}${isUsual ? "" : ", so add -i with this path to the command"}.`,
+        "  The demo's certificate authority issues the site's certificate within a minute. To visit the site from this machine:",
         `  curl --cacert ${root} --connect-to ::${address} https://DOMAIN/`,
       ];
     },

@@ -32,7 +32,7 @@ export async function main(args: readonly string[]): Promise<number> {
   // Mistakes in the configuration are told before anything is started.
   const { chat } = await loadConfig(process.env);
   if (Object.values(chat).some((settings) => settings !== null && !isStandIn(settings)))
-    console.log("Slack and Discord are not connected: their clicks belong to the bot that works there.");
+    console.log("Slack and Discord are not connected, because clicks there must reach your real bot, not the demo.");
   const started = Date.now();
   const once = values.once === true;
   const environment = await openDemoEnvironment(values.simulated === true || values.real !== true, (line) =>

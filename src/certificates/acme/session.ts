@@ -110,7 +110,8 @@ export async function openSession(login: Login, signal: AbortSignal): Promise<Se
 async function readDirectory({ directory, onlyReturnExisting }: Login, signal: AbortSignal): Promise<Directory> {
   const { body } = await readPublic(directory, signal);
   const urls = Directory.safeParse(body).data;
-  if (urls === undefined) throw new CertificateRefused(`${directory} is not the directory of an ACME authority.`);
+  if (urls === undefined)
+    throw new CertificateRefused(`${directory} is not the directory of an ACME certificate authority.`);
 
   if (urls.meta?.externalAccountRequired === true && onlyReturnExisting !== true) {
     throw new CertificateRefused(

@@ -15,7 +15,7 @@ export function parseAnswer<T>(schema: z.ZodType<T>, answer: unknown): T {
 export function checkToken(text: string): string {
   const strange = /[^\w.~+/=-]/u.exec(text)?.[0];
   if (strange === undefined) return text;
-  throw new OpsError({ code: "bad_token", message: `This has a character that no token has: “${strange}”.` });
+  throw new OpsError({ code: "bad_token", message: `A token cannot contain this character: “${strange}”.` });
 }
 
 /** The only entry, or the one that is asked for. @throws OpsError with `ifNone`, or naming all. */
@@ -25,7 +25,7 @@ export function choose(kind: string, answer: string, entries: readonly ChatEntry
   if (answer === "" && another === undefined) return only;
   const names = entries.map(({ names: [name = ""] }) => name);
   const hint = `Answer ${joinWithOr(names.slice(0, 20))}${names.length > 20 ? ", …" : ""}.`;
-  if (answer === "") throw new OpsError({ code: "bad_answer", message: `There are several.`, hint });
+  if (answer === "") throw new OpsError({ code: "bad_answer", message: `There are several to choose from.`, hint });
   try {
     return findByName(kind, answer, entries);
   } catch (error) {
@@ -50,7 +50,7 @@ export function keepSwitchedOn(key: string, answer: string): undefined {
   if (yes.test(answer)) return undefined;
   throw new OpsError({
     code: "bad_answer",
-    message: `The cluster has “${key}” already.`,
+    message: `The cluster already has the key “${key}”.`,
     hint: "Change or remove that key in nonet.yaml.",
   });
 }

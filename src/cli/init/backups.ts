@@ -28,7 +28,7 @@ export async function askBackups(
   return interview.ask({
     name: "--backups",
     text: "Switch backups on (yes or no)",
-    explanation: `Backups hold all sites, and Nonet's own store and key, in another region. Without them, Nonet loses the cluster with this machine's disk. ${storagePrice}.`,
+    explanation: `Backups hold all sites, and Nonet's own store and key, in another region. Without them, Nonet loses control of the cluster if this machine's disk is lost. ${storagePrice}.`,
     usual: isWanted ? "yes" : "no",
     isDerived: backup !== undefined,
     async check(answer) {

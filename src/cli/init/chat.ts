@@ -30,7 +30,7 @@ export async function askChats(setup: Setup): Promise<TeamChat[]> {
     text: "Set up Slack, Discord, both or none",
     explanation:
       known.length === 0
-        ? "\nChat\nWith none, you give commands in the terminal, and no alert reaches a chat. Run this again to add one later."
+        ? "\nChat\nIf you answer none, you run commands in the terminal, and no alert reaches a chat. Run this again to add a chat later."
         : `\nChat\nAlready set up: ${known.join(" and ")}. Answer none to change nothing.`,
     usual,
     check(answer) {
@@ -52,7 +52,7 @@ export async function askChats(setup: Setup): Promise<TeamChat[]> {
       continue;
     const names = joinWithAnd(listed.map(({ name }) => name));
     interview.warn(
-      `#${choices.channel.names[0]} is added beside ${names}. To leave a channel, delete it from “channels” and “notify” in ${config.path}.`,
+      `#${choices.channel.names[0]} is added in addition to ${names}. To leave a channel, delete it from “channels” and “notify” in ${config.path}.`,
     );
   }
   return open;

@@ -83,7 +83,7 @@ async function askOperators({ interview, env }: Setup, linode: Linode, known: re
   const operators = await interview.ask({
     name: "--operators",
     text: "Networks that may reach the nodes by SSH",
-    explanation: `Name this machine's public address, and a second network that you can always use, such as an office or another server. All others are blocked: with only one, Nonet is locked out of the nodes when that address changes. You can add the second one later.${source}`,
+    explanation: `Enter this machine's public address, and a second network that you can always use, such as an office or another server. All other networks are blocked. If you enter only this machine's address and it changes, Nonet is locked out of the nodes. You can add the second network later.${source}`,
     usual,
     check: (answer) =>
       splitList(answer).map((network) => {
@@ -107,7 +107,7 @@ async function askOperators({ interview, env }: Setup, linode: Linode, known: re
   const wasAsked = interview.isInteractive && !interview.isGiven("--operators");
   if (!hasSecondNetwork({ operators }) && !(wasAsked && isProposed))
     interview.warn(
-      "If this machine's address changes, as it does at home, Nonet is locked out of the nodes. Add a second network with IPv4 to “operators”.",
+      "If this machine's address changes, as it does at home, Nonet is locked out of the nodes. Add a second IPv4 network to “operators”.",
     );
   return operators;
 }

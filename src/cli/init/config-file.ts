@@ -112,7 +112,7 @@ async function describeMistakes(env: Readonly<Record<string, string | undefined>
   const file = await openConfigFile(env);
   const issues = ConfigFile.safeParse(file.content, withoutMessages).error?.issues ?? [];
   const [
-    first = `${file.path}: it is understood, but not written as in ${docsPath("reference/configuration.md")}`,
+    first = `${file.path}: Nonet can read this file, but it does not follow the format in ${docsPath("reference/configuration.md")}`,
     ...others
   ] = [...file.errors, ...issues.flatMap((issue) => file.describe(issue))];
   const more = others.length === 0 ? "" : ` (and ${pluralize(others.length, "other mistake")})`;

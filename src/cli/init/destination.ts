@@ -31,7 +31,7 @@ export function findDestination(env: NodeJS.ProcessEnv, paths = servicePathsIn("
   const ofService = join(paths.config, "nonet.yaml");
   const command = `cd ${paths.config} && sudo nonet init`;
   if (!existsSync(own)) {
-    const warning = `This sets up another bot. The service of this machine reads ${ofService}; to change that: ${command}`;
+    const warning = `This sets up another bot. The Nonet service on this machine reads ${ofService}. To change the service instead, run: ${command}`;
     return { ...toFolder(env), warning };
   }
   if (process.getuid?.() !== 0)

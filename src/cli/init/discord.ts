@@ -64,7 +64,7 @@ export async function askDiscord(setup: Setup): Promise<TeamChat> {
   });
   const server = await interview.ask({
     name: "--discord-server",
-    text: "Server, or Enter once the bot is in one",
+    text: "Server, or Enter once the bot has joined a server",
     explanation: `4. Open this link to add the bot to your server:\n${inviteUrl(directory.application)}`,
     usual: config.current.discord?.guild ?? "",
     check: async (answer) =>

@@ -97,7 +97,7 @@ async function checkConfig({ env, secrets, config }: Setup, written: string): Pr
 async function ask(setup: Setup, people: readonly string[]): Promise<Choices> {
   const { interview, config } = setup;
   interview.say(
-    `This asks how to set Nonet up, and writes ${config.path} and the tokens at the end. Enter takes the answer in [ ]. Ctrl-C leaves everything as it is.\n`,
+    `Answer these questions to set up Nonet. ${config.path} and the tokens are saved at the end. Enter accepts the default in [ ]. Ctrl-C leaves everything as it is.\n`,
   );
   const context = { signal: new AbortController().signal, report: (line: string) => interview.say(`  · ${line}`) };
   const linode = await askLinodeTokens(setup, context);

@@ -124,7 +124,7 @@ const missingAnswer = ({ name, text }: Pick<Question<unknown>, "name" | "text" |
     code: badUsage,
     message: isSecret(name) ? `The variable ${name} is not set (${text}).` : `${name} is missing (${text}).`,
     state: "Nothing was changed.",
-    hint: `Without a terminal, answers must be given: ${formatCommandLine("init", "--help")} lists them.`,
+    hint: `Without a terminal, you must supply the answers in advance: ${formatCommandLine("init", "--help")} lists them.`,
   });
 
 const wrongAnswer = (name: string, error: OpsError): OpsError =>

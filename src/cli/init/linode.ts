@@ -13,7 +13,7 @@ Create two API tokens at https://cloud.linode.com/profile/tokens
 The first is for Nonet. Give it Linodes, IPs and Object Storage Read/Write, and Events and Account Read Only.
 Tokens expire after six months by default; Nonet warns four weeks before.`;
 const fenceToken =
-  "The second lets the cluster power off a failed node (fencing). It is stored on the monitoring node, so give it Linodes Read/Write and nothing else. If it belongs to another user, set its expiry to Never: Nonet cannot see when it expires.";
+  "The second token lets the cluster power off a failed node (fencing). It is stored on the monitoring node, so give it Linodes Read/Write and nothing else. If it belongs to another user, set its expiry to Never: Nonet cannot see when it expires.";
 
 /** All that a token on nodes may do. */
 const fenceScopes: readonly string[] = ["linodes:read_write", "linodes:*"];
@@ -83,7 +83,7 @@ export async function askLinodeTokens(setup: Setup, context: CloudContext): Prom
       const excess = (scopes ?? []).filter((scope) => !fenceScopes.includes(scope));
       const canFence = scopes === null || scopes.length > excess.length;
       if (!canFence || excess.length > 0) {
-        const fault = canFence ? `may also do ${joinWithAnd(excess)}` : "may not power Linodes off";
+        const fault = canFence ? `also has access to ${joinWithAnd(excess)}` : "is not allowed to power off Linodes";
         throw new OpsError({
           code: "bad_token",
           message: `This token ${fault}.`,

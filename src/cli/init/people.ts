@@ -12,7 +12,7 @@ import type { Setup } from "./setup.ts";
 
 const explanation = `
 People
-Only those listed have rights: a viewer reads, an operator also changes, an admin also deletes.`;
+Only the people you list have access. A viewer can read, an operator can also make changes, and an admin can also delete.`;
 
 interface PeopleSetup extends Setup {
   readonly chats: readonly TeamChat[];
@@ -164,7 +164,7 @@ async function askBreakGlass({ interview, config, people }: PeopleSetup): Promis
     name: "--break-glass",
     text: "Allow break-glass approvals (yes or no)",
     explanation:
-      "A change that can interrupt visitors, such as a failover, needs a second person's approval within 15 minutes. With break-glass, whoever is alone at night approves with a reason, and a colleague reviews it later.",
+      "A change that can interrupt visitors, such as a failover, needs a second person's approval within 15 minutes. With break-glass, a person who is alone at night can approve their own change with a reason, and a colleague reviews it later.",
     usual: breakGlass ? "yes" : "no",
     isDerived: approvers.length < 2,
     check: parseYesOrNo,
@@ -179,7 +179,7 @@ function parsePerson(text: string, isOwnRole: (role: string) => boolean) {
   if (role === undefined || !(isBuiltIn(role) || isOwnRole(role))) {
     throw new OpsError({
       code: "bad_answer",
-      message: role === undefined ? `Which role has ${name}?` : `There is no role ${role}.`,
+      message: role === undefined ? `Which role should ${name} have?` : `There is no role ${role}.`,
       hint: `Answer ${name} viewer, ${name} operator or ${name} admin.`,
     });
   }

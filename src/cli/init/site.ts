@@ -41,7 +41,7 @@ export function askCertificates(interview: Interview, blueprint: Blueprint): Pro
   const inFile = isOn ? "yes" : blueprint.declined?.includes("certificates") === true ? "no" : undefined;
   return interview.ask({
     name: "--certificates",
-    text: "Accept its terms and order certificates (yes or no)",
+    text: "Accept Let's Encrypt's terms and order certificates (yes or no)",
     explanation:
       "Browsers warn of a site without a trusted certificate. Let's Encrypt issues them for free, and Nonet renews them. Its terms: https://letsencrypt.org/repository/",
     usual: inFile,

@@ -81,7 +81,7 @@ ${docsPath("slack-manifest.yaml")}
     name: "SLACK_APP_TOKEN",
     text: "App token, xapp-…",
     explanation:
-      "3. Open Basic Information, App-Level Tokens, Generate Token and Scopes. Take any name, and add the scope connections:write.",
+      "3. Open Basic Information, App-Level Tokens, Generate Token and Scopes. Choose any name, and add the scope connections:write.",
     usual: env["SLACK_APP_TOKEN"],
     async check(answer) {
       const token = parseAnswer(ChatEnvironment.shape.SLACK_APP_TOKEN.unwrap(), checkToken(answer));
@@ -93,7 +93,7 @@ ${docsPath("slack-manifest.yaml")}
   });
   const channel = await interview.ask({
     name: "--slack-channel",
-    text: "Channel, or Enter once the bot is in one",
+    text: "Channel, or Enter once the bot has joined a channel",
     explanation: "4. In Slack, type /invite @nonet in the channel where your team will change and approve things.",
     usual: setup.config.current.channels.find(({ slack }) => slack !== undefined)?.slack ?? "",
     async check(answer) {

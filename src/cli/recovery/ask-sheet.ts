@@ -24,14 +24,14 @@ export async function askSheet(interview: Interview, file: string | undefined): 
   if (missing.length > 0 && !interview.isInteractive) {
     throw new OpsError({
       code: badUsage,
-      message: `${file ?? "Standard input"} has no line without a mistake for ${joinWithAnd(missing)}.`,
+      message: `${file ?? "Standard input"} has no valid line for ${joinWithAnd(missing)}.`,
       state: "Nothing was changed.",
       hint: "Compare it with the sheet: 1 and l look alike, and so do 0 and o. In a terminal, Nonet asks for each line.",
     });
   }
   if (missing.length > 0)
     interview.say(
-      "Type these lines of the recovery sheet, with the four letters at their end. You can also paste them.",
+      "Type these lines of the recovery sheet, including the four letters at the end of each line. You can also paste them.",
     );
   const ask = async (line: (typeof sheetLines)[number]) =>
     lines.set(line, await interview.ask({ name: `--${line}`, text: line, check: (answer) => checkLine(line, answer) }));

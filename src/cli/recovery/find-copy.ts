@@ -25,9 +25,9 @@ export async function withBucket<T>(
   if (region === undefined) {
     throw new OpsError({
       code: "bad_sheet",
-      message: `${endpoint} is no object storage of this Linode account, and the sheet has no key for it.`,
+      message: `${endpoint} is not an object storage endpoint of this Linode account, and the sheet has no key for it.`,
       state: "Nothing was changed.",
-      hint: "Use a token of the account that has the backups. Sheets of other storages have two more lines, which begin with key and secret.",
+      hint: "Use a token of the account that has the backups. Sheets for other storage providers have two more lines, which begin with key and secret.",
     });
   }
   const made = await cloud.createStorageKey({ label: "nonet restore", region, buckets: [bot] }, context);
@@ -84,8 +84,9 @@ export async function openNewestCopy(
   }
   throw new OpsError({
     code: "no_copy",
-    message: copies.length === 0 ? `The bucket ${bot} has no copy of the bot.` : `No copy in ${bot} opens. ${problem}`,
+    message:
+      copies.length === 0 ? `The bucket ${bot} has no copy of the bot.` : `No copy in ${bot} can be opened. ${problem}`,
     state: "Nothing was changed.",
-    hint: "Is the sheet the newest one? A new password replaces it.",
+    hint: "Check that this is the newest sheet: a new password replaces the old sheet.",
   });
 }

@@ -21,7 +21,7 @@ export function checkPlace(env: Variables): { readonly stateDir: string; readonl
   if (found === undefined && !isServiceMeant(env)) return { stateDir, configFile };
   throw new OpsError({
     code: "bot_exists",
-    message: `There is a bot on this machine already: ${found ?? "the service"}.`,
+    message: `There is already a bot on this machine: ${found ?? "the service"}.`,
     state: "Nothing was changed.",
     hint: "Restore on another machine, or set NONET_STATE_DIR to a new folder.",
   });
@@ -62,7 +62,7 @@ export async function placeCopy(
   if (other !== undefined) {
     throw new OpsError({
       code: "file_exists",
-      message: `${other.path} exists, and differs from that of the old bot.`,
+      message: `${other.path} exists, and differs from the old bot's file.`,
       state: "Nothing was changed.",
       hint: "Go to an empty folder, and try again there.",
     });

@@ -23,7 +23,7 @@ export async function main(args: readonly string[]): Promise<number> {
   if (values.file === undefined && !process.stdout.isTTY) {
     throw new OpsError({
       code: badUsage,
-      message: "The sheet opens all backups, so it goes to a terminal or to a file that only you can read.",
+      message: "The sheet opens all backups, so it is written only to a terminal or to a file that only you can read.",
       hint: `Name the file: ${formatCommandLine("recovery-sheet", `${cluster} --file sheet.txt`)}`,
     });
   }
@@ -68,15 +68,15 @@ async function askForWord(
   const interview = openInterview(terminal, {});
   try {
     if (terminal === null)
-      return console.log(`Once it is kept elsewhere, give Nonet the word that stands on it: ${later}`);
+      return console.log(`Once the sheet is stored elsewhere, confirm with the word that is printed on it: ${later}`);
     const verdict = await interview.ask({
       name: "--word",
       text: "Word",
-      explanation: `Once it is printed or stored elsewhere, read its word from there and type it. Enter leaves that for later: ${later}`,
+      explanation: `Once the sheet is printed or stored elsewhere, type the word from that copy. Or press Enter, and confirm later with: ${later}`,
       usual: "later",
       check: async (word) => (word === "later" ? null : (await type(`/backup sheet ${cluster} word=${word}`)).verdict),
     });
-    console.log(verdict ?? "Until then, /backup status says that nobody has kept it.");
+    console.log(verdict ?? "Until then, /backup status says that nobody has stored the sheet.");
   } finally {
     terminal?.close();
   }

@@ -43,9 +43,9 @@ export async function main(args: readonly string[]): Promise<number> {
     const { copy, ended, clusters } = await restore().finally(unfinished.remove);
     console.log(`
 The bot is back as it was at ${copy.at.slice(0, 19).replace("T", " ")} UTC: ${place.configFile}, with its store in ${place.stateDir}.
-${ended === 0 ? "" : `${pluralize(ended, "run")} had not ended then, and will not go on.\n`}\
-The old bot must not run any more, nowhere: two with one store work against each other.
-Until somebody says so, this one changes nothing: ${joinWithAnd(clusters)} ${clusters.length === 1 ? "is" : "are"} frozen.
+${ended === 0 ? "" : `${pluralize(ended, "run")} had not finished at that time, and will not be resumed.\n`}\
+The old bot must no longer run anywhere: two bots with the same store work against each other.
+This bot changes nothing until somebody allows it: ${joinWithAnd(clusters)} ${clusters.length === 1 ? "is" : "are"} frozen.
 
 Next: ${formatCommandLine("start")}, or ${formatCommandLine("service", "install")} as root. Then type
   /unfreeze the old bot is gone

@@ -71,14 +71,14 @@ function formatReport({ stateDir, names, checks, exchanges }: Examination): stri
     formatSection("Checks", checks.map(anonymizer.maskText)),
     formatSection("Failed steps, the newest run first", failed),
     formatSection("Builds, drills and deletions, the newest first", runs),
-    formatSection("Jobs of Linode, as last seen", formatJobs(linodeJobs.read(stateDir))),
+    formatSection("Linode's jobs, as last seen", formatJobs(linodeJobs.read(stateDir))),
     formatSection("What Linode refused or left unanswered", formatAll(refused, "one")),
     formatSection("What Linode accepted", formatAll(accepted, "one")),
     ...failures.map((run) =>
       formatSection(`Exchanges with Linode up to the failure of run ${run.id}`, formatAll(run.exchanges)),
     ),
-    formatSection("Other recent exchanges of the bot with Linode", formatAll(others)),
-    formatSection("Exchanges of the checks with Linode", formatAll(exchanges)),
+    formatSection("Other recent exchanges between the bot and Linode", formatAll(others)),
+    formatSection("Exchanges with Linode during the checks", formatAll(exchanges)),
   ];
   return `${[introduction, ...sections].join("\n\n")}\n`;
 }

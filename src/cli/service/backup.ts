@@ -27,7 +27,7 @@ export async function main(args: readonly string[]): Promise<number> {
     });
   }
   await copyStore(service?.state ?? stateDirOf(process.env), file);
-  console.log(`${resolve(file)} holds the store; it opens, and its audit log is unbroken.`);
+  console.log(`${resolve(file)} is a copy of the store. The copy opens, and its audit log is intact.`);
   console.log("Keep a copy of the key as well, in another place: without it, the secrets in the store are lost.");
   return 0;
 }

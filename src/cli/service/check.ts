@@ -12,14 +12,14 @@ export async function checkService(host: Pick<Host, "run" | "paths">, signal: Ab
     const files = others.length === 0 ? unreadable : `${unreadable} and ${others.length} more`;
     throw serviceError(
       `The user ${serviceUser} cannot read ${files}, so the next start fails.`,
-      "nonet service install mends it.",
+      "Run nonet service install to fix this.",
     );
   }
   const { ActiveState: state = "", StatusText: status = "" } = await readState(host, signal);
   if (state === "active" && /^(Ready|$)/.test(status)) return "it runs";
   if (state === "active" || status.startsWith("Does not start")) throw serviceError(status);
   throw serviceError(
-    `It does not run (${state}).`,
+    `The service is not running (${state}).`,
     "Start it with systemctl start nonet; journalctl -u nonet -o cat has its log.",
   );
 }

@@ -6,7 +6,7 @@ import { type Host, serviceError, servicePathsIn } from "./host.ts";
 /** This computer. @throws OpsError `service_failed` if it cannot have the service, or this user may not change it. */
 export function openHost(): Host {
   if (!existsSync("/run/systemd/system")) {
-    throw serviceError("The service needs systemd, which does not run here.", "nonet start runs the bot without it.");
+    throw serviceError("The service needs systemd, which is not running here.", "nonet start runs the bot without it.");
   }
   if (process.getuid?.() !== 0) throw serviceError("Only root may change the service.", "Put sudo before the command.");
   return { paths: servicePathsIn("/"), run: runProgram, say: console.log };

@@ -60,11 +60,11 @@ export function findSource(asked: string | undefined, release: string): string {
   const known = existsSync(join(release, "package.json")) ? readManifest(release).dependencies["nonet"] : undefined;
   const source = asked ?? known;
   const hint = "Name a package (nonet-….tgz), a folder into which npm installed Nonet, or a git URL (git+https://…).";
-  if (source === undefined) throw serviceError("Nothing tells where this installation came from.", hint);
+  if (source === undefined) throw serviceError("Nonet cannot tell where this installation came from.", hint);
   if (/^(git\+[a-z]+:\/\/|github:|gitlab:)/.test(source)) return source;
   const file = resolve(asked === undefined ? release : ".", source.replace(/^file:/, ""));
   const isPackage = existsSync(file) && (statSync(file).isFile() || existsSync(programIn(file)));
-  if (!isPackage) throw serviceError(`${file} is no package of Nonet.`, hint);
+  if (!isPackage) throw serviceError(`${file} is not a Nonet package.`, hint);
   return file;
 }
 
@@ -120,7 +120,7 @@ async function installWithNpm(host: Host, source: string, release: string): Prom
   const archive = source.startsWith("/") ? source : await packFromGit(host, source, release);
   const flags = ["--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
   await host.run("npm", ["install", "--prefix", release, ...flags, archive]);
-  if (!existsSync(programIn(release))) throw serviceError(`${source} is no package of Nonet.`);
+  if (!existsSync(programIn(release))) throw serviceError(`${source} is not a Nonet package.`);
   // The next update comes from there, too.
   if (archive !== source) rememberSource(release, source);
 }
@@ -130,7 +130,7 @@ async function packFromGit(host: Host, source: string, release: string): Promise
   // npm 12 refuses git without the flag; older versions only warn about it.
   await host.run("npm", ["pack", source, "--pack-destination", release, "--allow-git=all", "--loglevel=error"]);
   const archive = readdirSync(release).find((name) => name.endsWith(".tgz"));
-  if (archive === undefined) throw serviceError(`${source} is no package of Nonet.`);
+  if (archive === undefined) throw serviceError(`${source} is not a Nonet package.`);
   return join(release, archive);
 }
 

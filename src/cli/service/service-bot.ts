@@ -55,12 +55,15 @@ export function isServiceMeant(env: Variables, paths = thisHost): boolean {
 export function findServiceBot(env: Variables, paths = thisHost): ServicePaths | null {
   if (!isServiceMeant(env, paths)) {
     const isBeside = hasService(paths) && env["NONET_STATE_DIR"] !== paths.state;
-    if (isBeside) console.error(`! This is the bot of ${findConfigFile(env)}, and not the service of this machine.`);
+    if (isBeside)
+      console.error(
+        `! You are using the bot configured in ${findConfigFile(env)}, not the Nonet service on this machine.`,
+      );
     return null;
   }
   if (process.getuid?.() === 0) return paths;
   const hint = "Put sudo before the command. For another bot, go to the folder with its nonet.yaml.";
-  throw serviceError("The service of Nonet on this machine answers to root only.", hint);
+  throw serviceError("Only root can use the Nonet service on this machine.", hint);
 }
 
 /**
@@ -71,8 +74,8 @@ export function refuseSecondBot(env: Variables, paths = thisHost): void {
   // systemd starts the service itself, also with a unit that people wrote.
   if (env["INVOCATION_ID"] !== undefined || !isServiceMeant(env, paths)) return;
   throw serviceError(
-    `The service of this machine is the bot here; it reads ${paths.config}/nonet.yaml. A second one would work against it.`,
-    "Start it with systemctl start nonet, and give it commands with sudo nonet run. Another bot needs another nonet.yaml, or NONET_STATE_DIR.",
+    `This bot is installed as a service, which reads ${paths.config}/nonet.yaml. A second instance would conflict with it.`,
+    "Start the service with systemctl start nonet, and run commands with sudo nonet run. Another bot needs another nonet.yaml, or NONET_STATE_DIR.",
   );
 }
 

@@ -10,7 +10,7 @@ import { linkCommand, renewUnit, startService } from "./unit.ts";
 /** `nonet service install` and `nonet service uninstall`. */
 export async function main([action = "", ...others]: readonly string[]): Promise<number> {
   if (!["install", "uninstall"].includes(action) || others.length > 0) {
-    throw new OpsError({ code: "bad_usage", message: "Say install or uninstall." });
+    throw new OpsError({ code: "bad_usage", message: "Specify install or uninstall." });
   }
   const lines =
     action === "install" ? await installService(openHost(), process.env) : await uninstallService(openHost());
@@ -42,7 +42,7 @@ export async function installService(host: Host, env: NodeJS.ProcessEnv): Promis
   linkCommand(host);
   await run("systemctl", ["enable", "nonet"]);
   await startService(host, installed === null ? "restart" : "start").catch((cause: unknown) => {
-    const state = "It is installed, and tries again every few seconds until it can.";
+    const state = "The service is installed, and retries every few seconds until it can start.";
     throw new OpsError({ ...toFailure(cause), state, cause });
   });
   return [...notes, ...describeService(host)];
@@ -82,5 +82,7 @@ export async function uninstallService(host: Host): Promise<string[]> {
   if (lstatSync(paths.command, { throwIfNoEntry: false })?.isSymbolicLink() === true && !existsSync(paths.command)) {
     rmSync(paths.command);
   }
-  return [`The service is gone. ${paths.state} and ${paths.config} stay, with store, key and configuration.`];
+  return [
+    `The service was removed. ${paths.state} and ${paths.config} are kept, with the store, the key and the configuration.`,
+  ];
 }

@@ -7,7 +7,7 @@ import { type Host, serviceUser } from "./host.ts";
 /** Copies the store before the version `next` uses it. Returns the file; `null` without a SQLite store. */
 export async function keepStore({ paths, say }: Host, next: string): Promise<string | null> {
   if (existsSync(join(paths.config, "database-url"))) {
-    say("The store is in PostgreSQL, so only you can copy it, with pg_dump.");
+    say("The store is in PostgreSQL, so you must copy it yourself, with pg_dump.");
     return null;
   }
   if (!existsSync(join(paths.state, "nonet.db"))) return null;
@@ -34,9 +34,9 @@ export async function restoreStore({ paths, run }: Host, copy: string | null): P
   renameSync(copy, store);
   await run("chown", [`${serviceUser}:`, store]);
   return [
-    `The store is again the one from before the update, because the old version cannot read the newer one, now ${newer}.`,
-    "It knows nothing of what was booked, cancelled or created since: check /runs list, and your machines at Linode.",
-    "If Nonet changed nodes in the meantime, restart them, or delete /run/nonet/fence there.",
+    `The store from before the update was restored, because the old version cannot read the newer store, which is now in ${newer}.`,
+    "The restored store has no record of what was scheduled, cancelled or created since the update: check /runs list, and your machines at Linode.",
+    "If Nonet changed nodes in the meantime, restart those nodes, or delete /run/nonet/fence on them.",
   ];
 }
 

@@ -36,10 +36,7 @@ export async function findSettings({ paths }: Host, env: Variables): Promise<Set
   const named = await readNamedPaths(file);
   const outside = [named.extensions ?? "", ...named.secrets].find(isOutside);
   if (outside === undefined) return { file, ...named };
-  throw serviceError(
-    `${resolve(dirname(file), outside)} lies outside of ${dirname(file)}.`,
-    "Move it beside nonet.yaml.",
-  );
+  throw serviceError(`${resolve(dirname(file), outside)} is outside ${dirname(file)}.`, "Move it beside nonet.yaml.");
 }
 
 /** Copies settings, extensions, secrets and store to the places of the service. Files that are there stay as they are. */
@@ -92,7 +89,7 @@ function writeNew(file: string, text: string | undefined, notes: string[]): void
   if (!text) return;
   if (!existsSync(file)) writeFileSync(file, `${text}\n`, { mode: 0o600, flag: "wx" });
   else if (readFileSync(file, "utf8").trim() !== text)
-    notes.push(`${file} stays as it is, though ${basename(file)} differs here.`);
+    notes.push(`${file} was not changed, although your ${basename(file)} differs from it.`);
 }
 
 /** The state folder of the person whom the configuration belongs to, who may have typed sudo. */

@@ -32,7 +32,7 @@ async function installUnit({ paths, run }: Host, unit: string, before: string): 
   if (installed === unit) return [];
   if (installed !== null && installed !== before) {
     return [
-      `${paths.unit} was changed by hand and stays. To follow new versions, move the changes to systemctl edit nonet.`,
+      `${paths.unit} was changed by hand, so it is not replaced. To get new versions of it, move your changes to systemctl edit nonet.`,
     ];
   }
   mkdirSync(dirname(paths.unit), { recursive: true });
@@ -51,7 +51,7 @@ export async function startService({ run }: Host, action: "start" | "restart"): 
     const failures = said.split("\n").filter((line) => line.startsWith("✗"));
     throw serviceError(
       `The service did not start. ${failures.at(-1) ?? said}`,
-      "journalctl -u nonet -o cat shows all of it.",
+      "journalctl -u nonet -o cat shows the full log.",
     );
   }
 }

@@ -26,11 +26,12 @@ export async function main(args: readonly string[]): Promise<number> {
   });
   const [source, ...others] = positionals;
   if (others.length > 0 || (values.back === true && source !== undefined)) {
-    throw new OpsError({ code: "bad_usage", message: "Name one file, folder or git URL, or say --back alone." });
+    throw new OpsError({ code: "bad_usage", message: "Name one file, folder or git URL, or use --back on its own." });
   }
   const host = openHost();
   // Ctrl-C or a lost connection would leave the service stopped.
-  for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => host.say("This has to end first."));
+  for (const signal of ["SIGINT", "SIGHUP"] as const)
+    process.on(signal, () => host.say("The update cannot be interrupted. Wait for it to finish."));
   const notes = values.back === true ? await goBack(host) : await update(host, source);
   console.log(notes.join("\n"));
   return 0;
@@ -50,7 +51,7 @@ export async function update(host: Host, asked: string | undefined): Promise<str
     const state = `Nothing was changed: the service still runs ${versionIn(current)}.`;
     throw new OpsError({ ...toFailure(cause), state, cause });
   });
-  host.say("Changing to the new version, with a copy of the store.");
+  host.say("Copying the store and switching to the new version.");
   await stopServiceBriefly(host);
   let store: string | null = null;
   try {
@@ -71,7 +72,7 @@ export async function update(host: Host, asked: string | undefined): Promise<str
     throw new OpsError({
       code: "update_failed",
       message: `The new version does not work here: ${describeFailure(toFailure(cause))}`,
-      state: ["The service runs the old one again.", ...notes].join(" "),
+      state: ["The service runs the old version again.", ...notes].join(" "),
       cause,
     });
   }
@@ -109,7 +110,7 @@ function requireRelease(host: Host): string {
   const release = findRelease(host);
   if (release !== null) return release;
   throw serviceError(
-    "This updates the service, and there is none yet.",
+    "This command updates the Nonet service, which is not installed yet.",
     "nonet service install sets it up. In a clone, use git pull and npm ci; elsewhere, let npm install the new package.",
   );
 }

@@ -115,8 +115,8 @@ export function listNameNotices(builtIn: Declarations, extension: Declarations):
     cluster: null,
     title: `Your extension and Nonet both have “${name}”`,
     text: commands.includes(name)
-      ? `/${name} runs yours. Where Nonet's messages or manual name it, type /${qualifyName(name)}, or rename yours.`
-      : `Both playbooks work. Runs of Nonet's are called “${qualifyName(name)}” until you rename yours.`,
+      ? `/${name} runs your extension's command. When Nonet's messages or manual mention that command, type /${qualifyName(name)} instead, or rename yours.`
+      : `Both playbooks work. Runs of the built-in playbook are called “${qualifyName(name)}” until you rename yours.`,
   }));
 }
 

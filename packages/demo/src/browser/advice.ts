@@ -45,7 +45,7 @@ export function advise(scene: Scene): Advice {
   if (scene.hasIncident)
     return say(
       "clear",
-      "The all-clear follows; if the alert was flapping, after 15 quiet minutes. Break something meanwhile, or try:",
+      "An all-clear will follow (after 15 quiet minutes if the alert was flapping). Break something meanwhile, or try:",
       ...commands,
     );
   if (world.machines.cutOff.size > 0)
@@ -85,7 +85,7 @@ function adviseOnTroubles(first: Trouble, others: readonly Trouble[]): Advice {
   if (!all.some(({ alert }) => alert?.told === true))
     return say(
       "silent",
-      "Nonet has found it, but posts no alert while that is muted or flapping. See why, or repair it:",
+      "Nonet has found the fault, but its alert is muted or flapping, so it is not posted. See why, or repair it:",
       `/watch status ${clusterName}`,
       ...ways,
     );
@@ -98,7 +98,7 @@ function adviseOnTroubles(first: Trouble, others: readonly Trouble[]): Advice {
   const text =
     fault.ending === undefined
       ? "An alert! See what differs, then repair it:"
-      : `An alert! Wait, with “${fault.ending.label}” below, or leave:`;
+      : `An alert! Click “${fault.ending.label}” below, or move the cluster:`;
   return say("repair", text, fault.inspect(node), fault.repair(node));
 }
 

@@ -96,7 +96,7 @@ export const faults: readonly Fault[] = [
     mark: "stray rule",
     findObstacle(world) {
       const { name } = findDatabase(world, "active");
-      const repeated = hasInsertedRule(world.simulated, name) ? `${name} has the rule already.` : undefined;
+      const repeated = hasInsertedRule(world.simulated, name) ? `${name} already has the rule.` : undefined;
       return describeLostDatabase(world) ?? repeated;
     },
     inflict(world) {
@@ -117,7 +117,9 @@ export const faults: readonly Fault[] = [
       const off = nodesWith(world.simulated.cluster, "db").find((node) => isOff(world, node));
       if (off !== undefined) return `Nothing replicates while ${off.name} is off.`;
       const { name } = findDatabase(world, "standby");
-      return replicationStopOf(world.simulated, name) === undefined ? undefined : `It has stopped on ${name} already.`;
+      return replicationStopOf(world.simulated, name) === undefined
+        ? undefined
+        : `Replication has already stopped on ${name}.`;
     },
     inflict(world) {
       const error = { code: 1205, text: "Lock wait timeout exceeded; try restarting transaction" };
@@ -137,7 +139,7 @@ export const faults: readonly Fault[] = [
     mark: "disk full",
     findObstacle(world) {
       const { name } = findWebServer(world);
-      return fullDiskOf(world.simulated, name) === undefined ? undefined : `The disk of ${name} is full already.`;
+      return fullDiskOf(world.simulated, name) === undefined ? undefined : `The disk of ${name} is already full.`;
     },
     inflict: (world) => fillDisk(world.simulated, findWebServer(world).name, 0.02),
     isOn: ({ simulated }, { name }) => fullDiskOf(simulated, name) !== undefined,
@@ -150,7 +152,7 @@ export const faults: readonly Fault[] = [
     label: "Send a rush of visitors",
     short: "Send a rush",
     mark: "overloaded",
-    findObstacle: (world) => (isOverloaded(world) ? "The web servers are overloaded already." : undefined),
+    findObstacle: (world) => (isOverloaded(world) ? "The web servers are already overloaded." : undefined),
     inflict: ({ simulated }) => beginRush(simulated),
     isOn: (world, { role }) => role === "web" && isOverloaded(world),
     alert: () => "load",

@@ -39,7 +39,7 @@ export async function runBrowserDemo(): Promise<number> {
     `An AI assistant connects by MCP to ${bot.webUrl}${agentPath}. For its configuration, type ${makeToken}.`,
   );
   console.log(
-    `Begin with /cluster build ${clusterName}, ${isTTY ? "there or here. exit" : "there. Ctrl-C"} ends the demo.`,
+    `Begin with /cluster build ${clusterName}, ${isTTY ? "in the browser or here. Typing exit" : "in the browser. Ctrl-C"} ends the demo.`,
   );
   openBrowser(server.url);
   // Without a terminal, it plays on until a signal ends the process.
