@@ -42,10 +42,11 @@ export const firewallBlock = playbook({
     return {
       summary: joinSentences(
         `Blocks ${network} at the load balancers of ${input.cluster} ${describeLength(input)}.`,
-        isBehindProxy && "This does not stop requests that come through a site's proxy; block those there.",
+        isBehindProxy &&
+          "This does not stop requests that come through a site's proxy. Block those requests at the proxy.",
         note,
       ),
-      impact: `Visitors from ${network} reach no site, and their open connections end.`,
+      impact: `Visitors from ${network} cannot reach any site, and their open connections are closed.`,
       changes: [plannedRule("lb", `Block ${network} ${describeLength(input)}`), ...changes],
     };
   },
@@ -80,6 +81,6 @@ function refuseOwnAddresses(services: Services, cluster: Cluster, address: strin
     code: "own_address",
     message: `${network.text} cannot be blocked: that would lock out ${who}.`,
     state: "Nothing was changed.",
-    hint: "Name a smaller network. To slow down one visitor of a site, use /site throttle.",
+    hint: "Specify a smaller network. To slow down one visitor of a site, use /site throttle.",
   });
 }

@@ -8,12 +8,12 @@ import { namePort, parsePort, PortOption } from "./steps/rule-options.ts";
 export const firewallClose = ruleRemoval({
   name: "firewall close",
   summary: "Close a port that /firewall open has opened",
-  impact: "No outage expected. Connections that only this opening allows are cut.",
+  impact: "No outage expected. Connections that depend on this firewall rule are closed.",
   input: clusterInput.extend({
     port: PortOption,
     role: z
       .enum(roles)
-      .describe("the nodes on which it is open")
+      .describe("the nodes on which the port is open")
       .meta({ examples: ["lb"] }),
   }),
   find({ port, role }) {

@@ -29,7 +29,7 @@ const Input = clusterInput.extend({
   port: PortOption,
   role: z
     .enum(roles)
-    .describe("the nodes on which it opens")
+    .describe("the nodes on which to open the port")
     .meta({ examples: ["lb"] }),
   network: Source,
   for: RuleDuration,
@@ -39,7 +39,7 @@ const Input = clusterInput.extend({
 /** Opens a port on the public addresses of a role. */
 export const firewallOpen = playbook({
   name: "firewall open",
-  summary: "Open a port to a network for a while; a risky one needs a second person",
+  summary: "Open a port to a network for a while; risky rules need a second person's approval",
   access: "operator",
   input: Input,
   risk: "outage",
@@ -53,13 +53,13 @@ export const firewallOpen = playbook({
     const blocks = findBlockedSources(cluster, opening, context.services.clock.now());
     const what = `${describeOpening(input)} ${describeLength(input)}`;
     return {
-      summary: joinSentences(`Opens ${what}.`, "Its connections are cut when it ends.", note),
+      summary: joinSentences(`Opens ${what}.`, "When the port closes again, its connections are dropped.", note),
       warnings: listSentences(
-        exposure !== undefined && `This opens ${exposure}, which needs a second person.`,
+        exposure !== undefined && `This opens ${exposure}, which requires a second person's approval.`,
         ...blocks.map(({ message }) => message),
       ),
       risk: exposure === undefined ? "reversible" : "outage",
-      impact: `No outage expected. ${isWide ? "Strangers on the internet" : "All in that network"} can reach whatever listens on this port.`,
+      impact: `No outage expected. ${isWide ? "Strangers on the internet" : "Anyone in that network"} can reach whatever listens on this port.`,
       changes: [plannedRule(input.role, `Open ${what}`), ...changes],
     };
   },

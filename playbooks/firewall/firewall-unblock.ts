@@ -6,7 +6,7 @@ import { Address } from "./steps/rule-options.ts";
 
 export const firewallUnblock = ruleRemoval({
   name: "firewall unblock",
-  summary: "Let an address back in before its block ends",
+  summary: "Unblock an address before its block expires",
   input: clusterInput.extend({ address: Address }),
   find({ address }) {
     const { text } = parseCidr(address);

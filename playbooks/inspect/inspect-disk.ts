@@ -88,9 +88,9 @@ async function inspectOne(context: PlanContext, cluster: Cluster, node: Node): P
     ...(rows.length > 0 && { table: { columns: ["size", "path"], rows } }),
     lines: [
       ...disks.map(({ path, bytes }) => `${path}: ${formatSize(bytes.free)} of ${formatSize(bytes.total)} free`),
-      ...(rows.length > 0 ? ["A folder counts without the listed folders in it."] : []),
+      ...(rows.length > 0 ? ["A folder's size excludes any subfolders that are listed separately."] : []),
       ...(found.some(({ isPartial }) => isPartial)
-        ? [`Partial: the search ended after ${searchSeconds} s, so folders may be larger.`]
+        ? [`The search was stopped after ${searchSeconds} s, so folders may be larger than shown.`]
         : []),
       ...searches.flatMap((one) => (one.known || reply.failure !== null ? [] : `Not searched: ${one.why}`)),
     ],

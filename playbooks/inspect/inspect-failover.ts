@@ -30,7 +30,9 @@ export const inspectFailover = inspection({
       .enum(pairRoles)
       .describe("the pair")
       .meta({ examples: ["db"] }),
-    node: NodeName.optional().describe("the node that dies; without it, the one that has the floating address"),
+    node: NodeName.optional().describe(
+      "the node whose failure is simulated; by default, the one with the floating address",
+    ),
   }),
   otherwise: ({ cluster }) => `/inspect pacemaker ${cluster}`,
   async inspect(context, cluster, { role, node }) {

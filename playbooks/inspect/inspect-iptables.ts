@@ -12,11 +12,11 @@ import { readFirewalls, checkFirewalls } from "../steps/inspection/read-firewall
 /** Compares the firewall rules of nodes, running and saved for boot, with the declared ones, and explains each difference. */
 export const inspectIptables = inspection({
   name: "inspect iptables",
-  summary: "Compare firewall rules, running and at boot, with the declared ones",
+  summary: "Compare the running and the boot-time firewall rules with the declared rules",
   access: "viewer",
   title: "Compare with the declared rules",
   healthy: ({ node }) =>
-    `${node === undefined ? "All firewalls match" : `The firewall of ${node} matches`} the declared rules, running and at boot.`,
+    `${node === undefined ? "All firewalls match" : `The firewall of ${node} matches`} the declared rules, both now and at boot.`,
   input: clusterInput.extend({ node: NodeName.optional() }),
   otherwise: ({ cluster }) => `/cluster status ${cluster}`,
   inspect: (context, cluster, { node }) =>

@@ -10,13 +10,13 @@ import { findNode } from "../steps/load-cluster.ts";
 const Unit = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9@_.-]{0,63}$/, "a systemd unit has a name like mariadb or nginx.service")
-  .describe("name of a systemd unit; without it, all warnings and errors")
+  .describe("name of a systemd unit; if omitted, all warnings and errors are shown")
   .meta({ examples: ["nginx.service"] });
 
 /** Shows the last lines of a node's journal, with secrets and visitors' data masked. */
 export const inspectLogs = inspection({
   name: "inspect logs",
-  summary: "Show the last log entries of a node: of one unit, or all warnings; secrets are hidden",
+  summary: "Show a node's latest log entries for one systemd unit, or all warnings; secrets are hidden",
   access: "operator",
   title: "Read the journal",
   input: clusterInput.extend({ node: NodeName, unit: Unit.optional() }),

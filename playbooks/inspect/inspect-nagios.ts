@@ -12,7 +12,7 @@ import { adminOf } from "../steps/load-cluster.ts";
 
 export const inspectNagios = inspection({
   name: "inspect nagios",
-  summary: "Show the problems that Nagios reports, and since when",
+  summary: "Show the problems that Nagios reports, and when each began",
   access: "viewer",
   title: "Query Nagios",
   input: clusterInput,

@@ -15,7 +15,7 @@ export const inspectReplication = inspection({
   title: "Query both databases",
   healthy: () => "Replication works in both directions.",
   input: clusterInput.extend({
-    checksums: z.enum(["no", "yes"]).default("no").describe("yes compares every row of all tables"),
+    checksums: z.enum(["no", "yes"]).default("no").describe("set to yes to compare every row of all tables"),
   }),
   otherwise: ({ cluster }) => `/inspect pacemaker ${cluster}`,
   async inspect(context, cluster, { checksums }) {

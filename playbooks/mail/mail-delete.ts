@@ -25,7 +25,7 @@ export const mailDelete = playbook({
     planMailMove(context, move, "deleted", (mails) => `Deletes ${mails}. They can still be sent for seven days.`),
   async run(run, move) {
     const leftOut = await moveMails(run, move, "deleted");
-    const undo = `For seven days, /mail send ${move.cluster} ${move.site} deleted can still send them.`;
+    const undo = `For seven days, /mail send ${move.cluster} ${move.site} deleted can still send the deleted mails.`;
     return { ok: true, verdict: `Deleted the ${move.state} mails of ${move.site}`, text: joinSentences(undo, leftOut) };
   },
 });

@@ -14,7 +14,7 @@ const maxMailsPerState = 10;
 /** Lists the undelivered mails of a site, and those captured from its copies. */
 export const mailList = inspection({
   name: "mail list",
-  summary: "Show the mails of a site that wait, are held or were refused, and read those of its copy",
+  summary: "Show a site's waiting, held and refused mails, and read the mails from its copy",
   access: "operator",
   // The mails of a copy hold links that reset passwords.
   hasSecrets: true,
@@ -55,7 +55,7 @@ const formatState = (state: MailState): string => (state === "captured" ? "from 
 
 function describeCounts(counts: readonly { state: MailState; count: number }[], isComplete: boolean): string {
   if (counts.length > 0) return counts.map(({ state, count }) => `${count} ${formatState(state)}`).join(", ");
-  return isComplete ? "none waits" : "not all are known";
+  return isComplete ? "none are waiting" : "the list is incomplete";
 }
 
 /** The newest mails of each state. */

@@ -19,9 +19,9 @@ export const mailSend = playbook({
   risk: "reversible",
   scope: ownSite({ isBrief: true }),
   needsBuild: () => false,
-  impact: "Mails that are sent cannot be called back.",
+  impact: "Sent mails cannot be recalled.",
   plan: (context, move) =>
-    planMailMove(context, move, "waiting", (mails) => `Sends ${mails}. A mail that was sent cannot be taken back.`),
+    planMailMove(context, move, "waiting", (mails) => `Sends ${mails}. Sent mails cannot be recalled.`),
   async run(run, move) {
     const text = await moveMails(run, move, "waiting");
     const next = [{ command: `/mail list ${move.cluster} ${move.site}`, label: "Show what waits" }];

@@ -22,8 +22,8 @@ import { z } from "zod";
 
 const input = z.object({
   cluster: ClusterName,
-  to: MailAddress.describe("where the mail goes").meta({ examples: ["ops@example.org"] }),
-  site: SiteName.optional().describe("the site that sends it; the first if left out"),
+  to: MailAddress.describe("the recipient's address").meta({ examples: ["ops@example.org"] }),
+  site: SiteName.optional().describe("the site that sends the mail; by default, the first site"),
 });
 type Input = z.infer<typeof input>;
 
@@ -76,7 +76,7 @@ export const mailTest = playbook({
       };
     }
 
-    const advice = `After a change of “mail” or its password, run /cluster build ${options.cluster}.`;
+    const advice = `If you have changed the “mail” settings or the mail password, run /cluster build ${options.cluster}.`;
     return {
       ok,
       verdict: `The mail to ${to} was not sent: ${sentence}`,
@@ -92,7 +92,7 @@ async function loadSender(services: Services, options: Input) {
   const cluster = await loadCluster(services, name);
   const { blueprint } = cluster;
   if (blueprint.mail === undefined) {
-    const hint = `Add “mail” to it in nonet.yaml, set MAIL_PASSWORD, restart Nonet and run /cluster build ${name}.`;
+    const hint = `Add “mail” to the cluster in nonet.yaml, set MAIL_PASSWORD, restart Nonet and run /cluster build ${name}.`;
     throw new OpsError({ code: "no_relay", message: `${name} has no mail relay.`, hint });
   }
 
@@ -155,7 +155,7 @@ function addRecords(run: Run, options: Input): Promise<string[]> {
 
     const added = writable.map(({ name, value }) => `Added at Linode: ${name} TXT "${value}"`);
     const findings = [...added, ...advice];
-    const sentence = findings.length === 0 ? "None is missing." : `${pluralize(findings.length, "finding")}.`;
+    const sentence = findings.length === 0 ? "No records are missing." : `${pluralize(findings.length, "finding")}.`;
     return { sentence, value: findings, changed: writable.length };
   });
 }
@@ -175,7 +175,7 @@ function waitForRelay(run: Run, cluster: Cluster, web: Node, name: string): Prom
     // A refusal ends the wait, too.
     const hasReplied = async (): Promise<Condition> => {
       const outcome = await readFact(context, cluster, web, mailOutcome(name));
-      if (outcome === null || outcome.ok === null) return { ok: false, sentence: "The mail waits." };
+      if (outcome === null || outcome.ok === null) return { ok: false, sentence: "The mail is still queued." };
 
       const sentence = outcome.ok ? `the relay says “${toSingleLine(outcome.said)}”` : explainRefusal(outcome.said);
       delivery = { ok: outcome.ok, sentence };

@@ -14,14 +14,15 @@ import type { Blueprint } from "#core/cluster/blueprint.ts";
  */
 function describeLimits({ name, nights, nodes }: Blueprint): Record<string, readonly [have: string, want: string]> {
   if (nights === undefined) {
-    const hint = "Add `nights: { hours: { timezone: Europe/Berlin } }` to it with your time zone, and reload Nonet.";
-    throw new OpsError({ code: "no_nights", message: `${name} has no “nights” in nonet.yaml.`, hint });
+    const hint =
+      "Add `nights: { hours: { timezone: Europe/Berlin } }` to the cluster, with your own time zone, and reload Nonet.";
+    throw new OpsError({ code: "no_nights", message: `${name} has no “nights” section in nonet.yaml.`, hint });
   }
 
   const { hours, may, monthlyUsd, updatesOn = "saturday" } = nights;
   return {
     "acts alone": ["never", `from ${hours.from} to ${hours.to} (${hours.timezone}), for ${permitDays} days`],
-    calls: ["after 15 minutes", "in the morning, for a node that is off while the site is served"],
+    calls: ["after 15 minutes", "in the morning, if a node is off but the site is still served"],
     ...(may.includes("rejoin") && { boots: ["nothing", "a node that has been off for 15 minutes, once a day"] }),
     ...(may.includes("scale") && {
       adds: ["nothing", `web servers up to ${nodes.web.max}, and up to $${monthlyUsd} a month for the cluster`],
@@ -39,7 +40,7 @@ function describeLimits({ name, nights, nodes }: Blueprint): Record<string, read
 /** Lets Nonet act unattended within the limits in nonet.yaml. It needs the same approval as an outage. */
 export const nightsAllow = playbook({
   name: "nights allow",
-  summary: "Allow Nonet to boot nodes alone at night, within the limits in nonet.yaml",
+  summary: "Allow Nonet to boot nodes unattended at night, within the limits in nonet.yaml",
   access: "operator",
   input: clusterInput,
   risk: "outage",
@@ -56,8 +57,8 @@ export const nightsAllow = playbook({
     return {
       summary:
         `Allows unattended recovery of ${name} at night. ` +
-        `Pairs take over as always; Nonet itself never ${cluster.blueprint.nights?.may.includes("updates") ? "" : "fails over, "}cuts power, deletes or approves anything. ` +
-        "If an action fails, it stops acting alone on all clusters, and pages the on-call person.",
+        `Standby nodes still take over automatically. Nonet itself never ${cluster.blueprint.nights?.may.includes("updates") ? "" : "fails over, "}cuts power, deletes or approves anything. ` +
+        "If an action fails, Nonet stops unattended recovery on all clusters and pages the on-call person.",
       impact:
         "None now. At night, Nonet acts without asking, within the limits below. A fault that visitors do not notice may wait until morning.",
       changes: [{ node: "Nonet", operation: "nights", key: name, changes }],
@@ -74,8 +75,12 @@ export const nightsAllow = playbook({
       await nightSkip.write(snapshots, name, null);
 
       const expiry = asDateTime(at + permitDays * dayMs);
-      return { sentence: compose`It ends on ${expiry}, or when the limits change.`, value: expiry, changed: 1 };
+      return {
+        sentence: compose`The permission expires on ${expiry}, or when the limits change.`,
+        value: expiry,
+        changed: 1,
+      };
     });
-    return { ok: true, verdict: compose`Nonet looks after ${name} at night until ${until}` };
+    return { ok: true, verdict: compose`Unattended recovery of ${name} at night is allowed until ${until}` };
   },
 });

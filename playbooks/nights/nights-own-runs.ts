@@ -46,12 +46,12 @@ export const nightsShrink = defineUnattendedPlaybook("shrink", removeServer);
 
 export const nightsScaleBack = defineUnattendedPlaybook("scale-back", async (run, name, web) => {
   const result = await removeServer(run, name, web);
-  await run.step({ name: "end booking", title: "End its booking" }, async ({ services }) => {
+  await run.step({ name: "end booking", title: "Clear the scheduled removal" }, async ({ services }) => {
     const isLeft = (await services.clusters.inventory(name))?.nodes[web] !== undefined;
     if (!isLeft) await forgetBookings(services, name, [web]);
-    return { sentence: isLeft ? `${web} is still there.` : `${web} costs nothing any more.` };
+    return { sentence: isLeft ? `${web} still exists.` : `${web} is no longer billed.` };
   });
-  return { ...result, verdict: compose`The time booked for ${web} is over. ${result.verdict}` };
+  return { ...result, verdict: compose`The period for which ${web} was added has ended. ${result.verdict}` };
 });
 
 export const nightsUpgrade = defineUnattendedPlaybook("upgrade", (run, name) => installPendingUpdates(run, name, true));
@@ -85,7 +85,7 @@ function defineUnattendedPlaybook(
     input: TaskInput,
     risk: "reversible",
     async run(run, input) {
-      const step = { name: "grounds", title: "Prove it once more", value: z.string().nullable() };
+      const step = { name: "grounds", title: "Repeat the safety checks", value: z.string().nullable() };
       const obstacle = await run.step(step, (context) => proveAgain(context, run.actor, task, input));
       if (obstacle !== null) {
         return { ok: true, verdict: `Nothing was done, because ${obstacle}`, data: { dropped: true } };
@@ -103,9 +103,9 @@ async function proveAgain(
   { cluster: name, node, at }: TaskInput,
 ): Promise<StepOutcome<string | null>> {
   const { services } = context;
-  const drop = (why: string) => ({ sentence: endSentence(`Dropped, because ${why}`), value: why });
+  const drop = (why: string) => ({ sentence: endSentence(`Skipped, because ${why}`), value: why });
   if (actor !== unattendedActor) return drop("only Nonet itself starts such a run");
-  if (services.clock.now() - at > maxQueueMs) return drop("it had to wait for its turn");
+  if (services.clock.now() - at > maxQueueMs) return drop("the run had to wait in the queue");
 
   const cluster = await loadCluster(services, name);
   const proof = await proveTask(context, cluster, { task, node });
@@ -122,7 +122,9 @@ async function proveAgain(
 
 function describeConsent({ by, at }: Consent, approvers: readonly string[]): Text {
   const allowed = compose`Allowed by ${by} on ${asDateTime(at)}`;
-  return approvers.length === 0 ? compose`${allowed}.` : compose`${allowed}, ${joinWithAnd(approvers)} agreed.`;
+  return approvers.length === 0
+    ? compose`${allowed}.`
+    : compose`${allowed}, and approved by ${joinWithAnd(approvers)}.`;
 }
 
 /** Nobody is there to answer, so the run ends where it would ask, and deletes nothing. */
@@ -139,7 +141,7 @@ function rejectQuestions(run: Run): Run {
 }
 
 function describePrice(run: Run, name: string, web: string): Promise<string> {
-  return run.step({ name: "price", title: "Look up its price", value: z.string() }, async (context) => {
+  return run.step({ name: "price", title: "Look up the server's price", value: z.string() }, async (context) => {
     const { nodes, regions } = await loadBlueprint(context, name);
     const prices = await run.services.cloud.prices([nodes.web.type], regions.cluster, context).catch(() => null);
     const monthlyUsd = prices?.get(nodes.web.type)?.monthlyUsd ?? null;

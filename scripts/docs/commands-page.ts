@@ -11,31 +11,31 @@ import { joinWithOr } from "#core/util/format.ts";
 import type { Declarations } from "#config/registry/extension-names.ts";
 
 const who: Record<Access, string> = {
-  anyone: "Everybody whom the configuration names may use it.",
-  viewer: "For the role viewer and above.",
-  operator: "For the role operator and above.",
-  admin: "For the role admin.",
+  anyone: "Anyone who is listed in the configuration can run this command.",
+  viewer: "Requires the viewer role or higher.",
+  operator: "Requires the operator role or higher.",
+  admin: "Requires the admin role.",
 };
 
 /** A playbook declares its usual risk; each plan may have another. */
 const asks: Record<Risk, string> = {
-  read: "It changes nothing and asks nothing.",
-  reversible: "Whoever typed it confirms its plan; a plan with a higher risk needs a second person.",
-  outage: "As a rule, a second person approves its plan; the plan says who must.",
-  dataloss: "A plan that deletes data needs two people, one of whom types the name of the cluster.",
+  read: "It changes nothing and needs no approval.",
+  reversible: "You confirm the plan yourself, unless its risk is high enough to need a second person's approval.",
+  outage: "A second person usually has to approve the plan; the plan says who.",
+  dataloss: "A plan that deletes data needs approval from two people, one of whom types the name of the cluster.",
 };
 
 /** Commands that do their work although their plan is usually empty. */
 const exceptions: Readonly<Record<string, string>> = {
-  "mail test": "It sends at once, and shows a plan only if it would add DNS records.",
+  "mail test": "It sends the mail immediately, and shows a plan only if it would add DNS records.",
 };
 
 const lastWords = [
-  ["the last words", "are"],
-  ["are quoted, follow `key=` or `--key`, or fill a required option", "that value"],
-  ["are a day without a time, and fit an optional value", "that value"],
+  ["if the last words", "they are read as"],
+  ["are quoted, follow `key=` or `--key`, or fill a required option", "the value of that option"],
+  ["are a day without a time, and fit an optional value", "the optional value"],
   ["fit both a time and an optional value", "the value if that branch, tag or name exists, or else the time"],
-  ["are part of a reason, or of the moment of a restore", "no start time"],
+  ["are part of a reason, or of the time to restore to", "part of that value, not a start time"],
 ];
 
 function describeApproval({ name, risk, ...playbook }: Playbook): string {
@@ -54,10 +54,10 @@ export function commandsPage({ commands, playbooks }: Declarations): string {
     const aliases = aliasesOf(command.name).map((alias) => code(`/${alias}`));
     const paragraphs = [
       `## ${usage(command)}`,
-      `${command.summary}.${aliases.length === 0 ? "" : ` Also typed as ${joinWithOr(aliases)}.`}`,
+      `${command.summary}.${aliases.length === 0 ? "" : ` You can also type ${joinWithOr(aliases)}.`}`,
       `For example: ${examplesOf(command).map(code).join(", ")}`,
       describeRights(command),
-      ...(options.length === 0 ? [] : [markdownTable([["option", "what", "required"], ...options])]),
+      ...(options.length === 0 ? [] : [markdownTable([["option", "meaning", "required"], ...options])]),
       ...variantsOf(commands, command).map(
         (variant) => `Variant ${code(usage(variant))}: ${variant.summary}. ${describeRights(variant)}`,
       ),
@@ -66,37 +66,39 @@ export function commandsPage({ commands, playbooks }: Declarations): string {
   });
   return `# Commands
 
-A command can have 10,000 characters.
-Words fill the options in their order; \`key=value\` and \`--key value\` name them. Quotes keep a text with blanks
-together. In the usage, an option in brackets may be left out. \`web=4\`, \`web to 4\`, \`on prod\` and a closing “please” are
-understood, too.
+A command can be up to 10,000 characters long.
+Type the options in the order shown, or name them with \`key=value\` or \`--key value\`. Put quotes around a value that contains
+spaces. Options in brackets are optional. Nonet also understands \`web=4\`, \`web to 4\`, \`on prod\` and a closing “please”.
 
-A mistyped command, name or value starts nothing. Only you see the answer. For a typo, swapped words or a synonym, it offers the
-corrected command as a button. For any other text, it searches the help and lists up to three commands that you may use. A
-question such as \`/backup check\` is never answered with a button that changes something, and no button deletes data. Roles
-name a command as its heading does, whichever alias people type; a variant is granted by its own name.
+If you mistype a command, name or value, nothing runs, and only you see the reply. For a typo, swapped words or a synonym, Nonet
+offers the corrected command as a button. For any other text, it searches the help and lists up to three commands that you may
+run. A question such as \`/backup check\` is never answered with a button that changes something, and no suggested button deletes data.
 
-In a shell, \`nonet cluster status prod\` runs one command, in the bot that is running or, if there is none, by itself
-(in a clone: \`bin/nonet\`). \`--yes\` also approves the plan, \`--as USER\` tries the rights of
-another user of this machine, and \`--help\` explains the command. \`--json\` prints one line of JSON with the whole answer:
-\`ok\`, \`verdict\`, \`table\`, \`text\`, \`diff\` and the command's own data; after an error, \`failure\` with its \`code\`.
-[Scripts](scripting.md) says what they can rely on.
+To grant a command in a role, use the name in the command's heading on this page, whichever alias people type. Grant a variant by
+its own name.
 
-| exit code | means                                                        |
+In a shell, \`nonet cluster status prod\` runs one command (in a clone of the repository, use \`bin/nonet\`). If the bot is running,
+the command runs in the bot; otherwise it runs on its own. \`--yes\` also approves the plan, \`--as USER\` tests the permissions of
+another user of this machine, and \`--help\` explains the command. \`--json\` prints the whole answer as one line of JSON, with
+\`ok\`, \`verdict\`, \`table\`, \`text\`, \`diff\` and the command's own data. After an error, the line has \`failure\` with its \`code\`.
+[Scripts](scripting.md) describes which output a script can rely on.
+
+| exit code | meaning                                                      |
 | --------- | ------------------------------------------------------------ |
-| 0         | it was done, and the result is ok                            |
-| 1         | it failed or was refused, or the result is not ok            |
-| 2         | Nonet was called wrongly: an unknown program, option or word |
+| 0         | the command finished, and the result is ok                   |
+| 1         | the command failed or was refused, or the result is not ok   |
+| 2         | usage error: an unknown program, option or word              |
 
 The risk of a plan decides [who approves it](../bot/access.md#approvals). A plan without changes needs no approval.
 
 A command with a plan also takes \`at=TIME\`, to be [approved now and run later](../bot/scheduled-runs.md#approve-now-run-later):
-\`at=02:00\`, \`at=tonight\`, \`at="sun 03:00 CET"\`, \`at="2027-01-05 02:00"\`, \`at="in 2 hours"\`. Dates, weekdays and zones are
-written as for a restore. At the end of a line, \`at=\` can be left out:
+\`at=02:00\`, \`at=tonight\`, \`at="sun 03:00 CET"\`, \`at="2027-01-05 02:00"\`, \`at="in 2 hours"\`. Write dates, weekdays and time zones
+as you would for a restore. At the end of a command, you can omit \`at=\`. If the last words could also mean something else, these
+rules apply:
 
 ${markdownTable(lastWords)}
 
-The plan says which was taken. \`at=now\` says that no word of the line is a start time.
+The plan shows how Nonet read the words. Add \`at=now\` to make sure that no word is read as a start time.
 
 This page is generated from the files in \`commands/\` and \`playbooks/\`.
 

@@ -44,20 +44,24 @@ export function configPage(): string {
   const files = Object.entries(credentials).map(([file, variable]) => [code(file), code(variable)]);
   return `# Configuration
 
-Nonet reads \`nonet.yaml\` and the environment. [nonet.example.yaml](../../nonet.example.yaml) is a file to begin with. Secrets
-belong into the environment: into a file \`.env\` in the folder where Nonet starts (mode 0600), or into systemd credentials.
-In \`.env\`, put a value with \`#\` in quotes, and a space before a comment. \`MAIL_PASSWORD=a#b\` is refused.
-An empty variable counts as not set. A variable of the shell overrides the one in \`.env\`. Every mistake is reported with its line and
-a right value before anything is touched; \`nonet doctor\` checks tokens, regions and plans as well.
-The file may have 1 MB, and 10,000 entries in one list or section.
-Save all files as UTF-8. One in another encoding, such as Windows-1252 or UTF-16, is refused with its line, also at a reload.
-So is a value in round quotes (“…”): type straight ones. In \`nonet.yaml\`, also type plain dashes, and indent with spaces.
+Nonet reads \`nonet.yaml\` and the environment. [nonet.example.yaml](../../nonet.example.yaml) is a good starting point.
 
-Editors with a YAML language server complete and check \`nonet.yaml\` if \`nonet.schema.json\` lies beside it and the first line
-is that of the example.
+Keep secrets in the environment: either in a \`.env\` file (mode 0600) in the folder where Nonet starts, or in systemd credentials.
+In \`.env\`, quote any value that contains \`#\`, and put a space before a comment; Nonet rejects \`MAIL_PASSWORD=a#b\`.
+An empty variable counts as not set. A variable that is set in the shell overrides the same variable in \`.env\`.
 
-\`systemctl reload nonet\` or \`kill -HUP\` reads \`nonet.yaml\` again. Changes of \`slack\`, \`discord\`, \`web\`, \`http\`,
-\`extensions\` and variables count from the next start on.
+Before it changes anything, Nonet reports every mistake with its line and a valid value. \`nonet doctor\` also checks tokens, regions
+and plans. \`nonet.yaml\` can be up to 1 MB in size, with up to 10,000 entries in any one list or section.
+
+Save all files as UTF-8. At startup and on a reload, Nonet rejects a file in another encoding, such as Windows-1252 or UTF-16, and
+reports the line. It also rejects a value in curly quotes (“…”), so use straight quotes. In \`nonet.yaml\`, use plain dashes, and
+indent with spaces.
+
+Editors with a YAML language server can autocomplete and validate \`nonet.yaml\`. Put \`nonet.schema.json\` in the same folder, and
+copy the first line of the example file.
+
+\`systemctl reload nonet\` or \`kill -HUP\` reloads \`nonet.yaml\`. Changes to \`slack\`, \`discord\`, \`web\`, \`http\`,
+\`extensions\` and environment variables take effect only after a restart.
 
 This page is generated from \`src/config/config-schema.ts\`.
 
@@ -73,7 +77,7 @@ The [lab](../../packages/lab/README.md#variables) has variables of its own.
 
 ### Credentials
 
-Instead of a variable, systemd can hand over a credential (\`LoadCredential\`):
+You can pass these secrets as systemd credentials (\`LoadCredential\`) instead of variables:
 
 ${markdownTable([["credential", "variable"], ...files, [code("nonet-key"), code("NONET_KEY")]])}
 `;

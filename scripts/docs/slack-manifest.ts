@@ -62,7 +62,7 @@ export function slackManifest(commands: readonly Command[], reach: Reach): Manif
           name: "Run a Nonet command",
           type: "message",
           callback_id: shortcutId,
-          description: "Give a command from a thread, where slash commands do not work",
+          description: "Run a command from a thread, where slash commands do not work",
         },
       ],
       slash_commands: slashCommands,

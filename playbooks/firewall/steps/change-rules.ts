@@ -74,7 +74,7 @@ export const describeLength = (input: OrderInput): string =>
 
 /** Fixes the time of an order, as a step. */
 export function startOrder(run: Run, input: OrderInput): Promise<Drain> {
-  return run.step({ name: "order", title: "Note the time", value: Drain }, async ({ services }) => {
+  return run.step({ name: "order", title: "Record the start time", value: Drain }, async ({ services }) => {
     // Nodes count in whole seconds.
     const since = Math.floor(services.clock.now() / 1000) * 1000;
     const until = input.for === undefined ? null : since + Duration.parse(input.for);
@@ -134,11 +134,14 @@ export async function applyRules(run: Run, { blueprint: { name } }: Cluster, cha
   });
   const others = nodes.filter((node) => !due.includes(node));
   if (others.length === 0) return [];
-  const step = { name: "silent", title: "Ask the other nodes", value: z.array(z.string()) };
+  const step = { name: "silent", title: "Check the other nodes", value: z.array(z.string()) };
   return run.step(step, async (context) => {
     const differing = others.map(async (node) => ((await hasRules(context, cluster, node)) ? [] : node.name));
     const value = (await Promise.all(differing)).flat();
-    return { sentence: value.length === 0 ? "They have these rules." : `Not confirmed: ${joinWithAnd(value)}.`, value };
+    return {
+      sentence: value.length === 0 ? "The other nodes have these rules." : `Not confirmed: ${joinWithAnd(value)}.`,
+      value,
+    };
   });
 }
 

@@ -30,7 +30,7 @@ export function ruleRemoval<S extends z.ZodObject<{ cluster: typeof ClusterName 
       code: "no_such_rule",
       message: `${blueprint.name} has no temporary ${rule}.`,
       state: "Nothing was changed.",
-      hint: `/firewall list ${blueprint.name} shows the rules. Those of nonet.yaml are removed there, and the cluster's own ports stay open.`,
+      hint: `/firewall list ${blueprint.name} shows the rules. To remove a rule that comes from nonet.yaml, edit that file. The cluster's own ports stay open.`,
     });
   };
   return playbook({

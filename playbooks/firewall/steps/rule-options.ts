@@ -20,16 +20,16 @@ export const everybody = "everybody";
 export const Source = z
   .string()
   .refine((text) => text === everybody || isAddress(text), `${addressHint}; everybody is the whole internet`)
-  .describe("who may reach it: an address, a network, or everybody")
+  .describe("who may reach the port: an address, a network, or everybody")
   .meta({ examples: ["198.51.100.0/24"] });
 
 export const PortOption = z
   .string()
   .refine(
     (text) => /^[1-9]\d*(?:\/(?:tcp|udp))?$/.test(text) && Port.safeParse(Number.parseInt(text, 10)).success,
-    "a port is a number from 1 to 65535, or like 53/udp",
+    "a port is a number from 1 to 65535, optionally with a protocol, as in 53/udp",
   )
-  .describe("a TCP port, or one like 53/udp")
+  .describe("a TCP port, or a UDP port such as 53/udp")
   .meta({ examples: ["8080"] });
 
 export const parsePort = (text: string) =>
@@ -39,4 +39,6 @@ export const parsePort = (text: string) =>
 export const namePort = ({ protocol, port }: ReturnType<typeof parsePort>): string =>
   `${protocol.toUpperCase()} ${port}`;
 
-export const RuleDuration = LimitedDuration.default("1d").describe("how long it lasts, such as 2h; 1d by default");
+export const RuleDuration = LimitedDuration.default("1d").describe(
+  "how long the rule lasts, such as 2h; 1d by default",
+);

@@ -17,7 +17,7 @@ import { readSaidMoment, badTime } from "#core/command/said-moment.ts";
 import { MomentText } from "#core/command/moment-option.ts";
 
 /** Option `until` of the commands that move mails. */
-export const MailUntil = MomentText.optional().describe("only those written before this time; now if left out");
+export const MailUntil = MomentText.optional().describe("only mails written before this time; the default is now");
 
 interface Move {
   readonly cluster: string;
@@ -31,7 +31,7 @@ function parseCutoff(until: string | undefined, now: number): number {
   if (until === undefined) return now;
 
   const moment = readSaidMoment(until);
-  if (moment.kind === "release") throw badTime("Mails are chosen by a time.");
+  if (moment.kind === "release") throw badTime("Mails can be selected by a time, but not by a release.");
   return findMoment(moment, now).at;
 }
 
@@ -59,7 +59,7 @@ export async function planMailMove(
   const queues: { node: string; count: number }[] = [];
   const leftOut: string[] = [];
   for (const { node, count } of replies) {
-    if (!count.known) leftOut.push(`${node.name} is left out: ${count.why}`);
+    if (!count.known) leftOut.push(`${node.name} is skipped: ${count.why}`);
     else if (count.value > 0) queues.push({ node: node.name, count: count.value });
   }
 
@@ -67,7 +67,7 @@ export async function planMailMove(
     throw new OpsError({
       code: "no_mails",
       message: joinSentences(`${site} has no ${state} mails.`, ...leftOut),
-      hint: `/mail list ${move.cluster} ${site} shows what there is.`,
+      hint: `/mail list ${move.cluster} ${site} shows the site's mails.`,
     });
   }
 
@@ -105,7 +105,7 @@ export async function moveMails(run: Run, move: Move, to: MailState): Promise<st
       if (!result.known) return { sentence: result.why, value: "unreachable" as const };
 
       const changed = result.value.changed.length;
-      if (changed === 0) return { sentence: "It has none.", value: "none" as const };
+      if (changed === 0) return { sentence: "This web server has no such mails.", value: "none" as const };
       return { sentence: "Done.", value: "moved" as const, changed };
     }),
   );

@@ -12,13 +12,13 @@ export async function addServerForLoad(run: Run, name: string, count: number): P
   await forgetBookings(run.services, name, [`web${count}`]);
   const result = await scaleWebs(run, name, count);
 
-  await run.step({ name: "note", title: "Note that it may leave again" }, async () => {
+  await run.step({ name: "note", title: "Mark the server for automatic removal" }, async () => {
     const inventory = await clusters.inventory(name);
     const linodeId = inventory?.nodes[`web${count}`]?.linodeId ?? 0;
     const recorded = (await addedServers.read(snapshots, name)) ?? [];
     const others = recorded.filter((server) => server.linodeId !== linodeId);
     await addedServers.write(snapshots, name, [...others.slice(-20), { linodeId, at: clock.now(), by: run.actor }]);
-    return { sentence: `web${count} is deleted after ${formatDuration(quietMs)} in which it is not needed.` };
+    return { sentence: `web${count} will be deleted once it has not been needed for ${formatDuration(quietMs)}.` };
   });
   return result;
 }

@@ -97,7 +97,7 @@ async function proveGrow(context: PlanContext, cluster: Cluster, node: string): 
 
   return proven(
     ...scaling.evidence,
-    "The web servers were full in eight of ten minutes, and no single client caused it.",
+    "The web servers were overloaded for eight out of ten minutes, and no single client caused it.",
     `The cluster will cost $${usd} a month.`,
   );
 }
@@ -148,7 +148,7 @@ async function proveScaling(context: PlanContext, cluster: Cluster, node: string
 
   const { creates = [], deletes = [], monthlyUsd = null } = plan.value.plan;
   const affected = [...creates, ...deletes].map((change) => change.node);
-  if (affected.join() !== node) return inDoubt("an earlier scaling is not finished");
+  if (affected.join() !== node) return inDoubt("an earlier scaling operation has not finished");
 
   return { ...health, monthlyUsd };
 }

@@ -61,7 +61,7 @@ function findConsentToGrow(query: ConsentQuery): ConsentResult {
 
 function findConsentInPermit({ permit, now }: ConsentQuery, action: NightSettings["may"][number]): ConsentResult {
   if (!permit.isValid) return refuse(permit.why);
-  if (!permit.settings.may.includes(action)) return refuse(`“nights.may” does not name ${action}`);
+  if (!permit.settings.may.includes(action)) return refuse(`“nights.may” does not include ${action}`);
   if (!isWithin(permit.settings.hours, now)) return refuse("the night is over");
   return { isGiven: true, consent: permit.permit };
 }
@@ -73,9 +73,10 @@ async function findConsentToShrink({ services, cluster, now }: ConsentQuery, nod
   const servers = await addedServers.read(services.snapshots, blueprint.name);
   const added = servers?.find((server) => server.linodeId === linodeId);
 
-  if (added === undefined) return refuse(`${node} was not added for load`);
-  if ((await findBooking(services, cluster, node)) !== undefined) return refuse(`${node} is booked until a time`);
-  if (blueprint.nodes.web.max === undefined) return refuse("nonet.yaml has no “nodes.web.max” any more");
+  if (added === undefined) return refuse(`${node} is not a server that was added for high load`);
+  if ((await findBooking(services, cluster, node)) !== undefined)
+    return refuse(`${node} already has a scheduled removal time`);
+  if (blueprint.nodes.web.max === undefined) return refuse("nonet.yaml no longer sets “nodes.web.max”");
   if (isWithin(nightHoursOf(blueprint), now)) return refuse("it is night");
   return { isGiven: true, consent: added };
 }
@@ -83,8 +84,8 @@ async function findConsentToShrink({ services, cluster, now }: ConsentQuery, nod
 /** Needs neither a permit nor daytime: the end was part of the approved plan. */
 async function findConsentToScaleBack({ services, cluster, now }: ConsentQuery, node: string): Promise<ConsentResult> {
   const booking = await findBooking(services, cluster, node);
-  if (booking === undefined) return refuse(`${node} is not booked until a time`);
-  if (now < booking.until.at) return refuse(`the time of ${node} is not over`);
+  if (booking === undefined) return refuse(`${node} has no scheduled removal time`);
+  if (now < booking.until.at) return refuse(`the removal of ${node} is not due yet`);
   return { isGiven: true, consent: booking };
 }
 
@@ -104,5 +105,5 @@ async function findVeto({ services, cluster, permit, now }: ConsentQuery, consen
   const locks = await services.clusters.locks();
   const lock = locks.find((one) => one.cluster === null || one.cluster === name);
   if (lock === undefined) return null;
-  return lock.cluster === null ? `${lock.actor} has frozen all clusters` : `${lock.actor} has locked it`;
+  return lock.cluster === null ? `${lock.actor} has frozen all clusters` : `${lock.actor} has locked the cluster`;
 }

@@ -134,12 +134,12 @@ export type PermitState =
 /** Whether people have approved the limits that nonet.yaml has now. */
 export async function readPermit(snapshots: SnapshotStore, blueprint: Blueprint, now: number): Promise<PermitState> {
   const refuse = (why: string) => ({ isValid: false, why }) as const;
-  if (blueprint.nights === undefined) return refuse("it has no “nights” in nonet.yaml");
+  if (blueprint.nights === undefined) return refuse("the cluster has no “nights” section in nonet.yaml");
 
   const permit = await nightPermit.read(snapshots, blueprint.name);
   if (permit === null) return refuse("nobody has allowed it");
-  if (permit.limits !== hashLimits(blueprint)) return refuse("its limits have changed since it was allowed");
-  if (now - permit.at >= permitDays * dayMs) return refuse(`it was allowed more than ${permitDays} days ago`);
+  if (permit.limits !== hashLimits(blueprint)) return refuse("the limits have changed since they were approved");
+  if (now - permit.at >= permitDays * dayMs) return refuse(`the permission is more than ${permitDays} days old`);
 
   const check = await permitCheck.read(snapshots, blueprint.name);
   if (check?.runId === permit.runId && check.ended !== null) return refuse(check.ended);

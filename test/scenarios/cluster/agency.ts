@@ -12,7 +12,7 @@ export const agency: Section = {
       name: "agency-sites",
       groups: ["agency"],
       happens: "a WordPress, a Laravel, a site on Apache and a mail relay are added",
-      holds: "each takes rows, files, sign-ins and mail",
+      holds: "each site can store rows and files, sign users in and send mail",
       minutes: 4,
       needs: "cluster",
       run: "release",
@@ -34,7 +34,7 @@ export const agency: Section = {
 };
 
 export const plans: Section = {
-  title: "What the plan says is all that happens",
+  title: "Runs do only what their plans say",
   scenarios: Object.entries(cases).flatMap(([group, some]) =>
     some.map((played) => toScenario(played, ["judge", group])),
   ),

@@ -25,13 +25,13 @@ async function followRejoin(lab: LabInUse, node: string, expected: string): Prom
 }
 
 export const availability: Section = {
-  title: "Where a healthy copy exists",
+  title: "Recovery while a healthy copy exists",
   scenarios: [
     {
       name: "quorum-gap",
       groups: ["availability"],
-      happens: "the quorum server is away while a database serves alone",
-      holds: "it serves again, and no write is lost",
+      happens: "the quorum server is down while a database serves without its standby",
+      holds: "the database serves again, and no write is lost",
       minutes: 2,
       needs: "cluster",
       run: "by name",
@@ -52,8 +52,8 @@ export const availability: Section = {
     {
       name: "balancers-alone",
       groups: ["availability"],
-      happens: "the balancers see each other again while admin1 is away",
-      holds: "they serve, and admin1 can be replaced",
+      happens: "the load balancers reconnect to each other while admin1 is down",
+      holds: "the load balancers serve requests, and admin1 can be replaced",
       minutes: 3,
       needs: "cluster",
       run: "by name",
@@ -74,8 +74,8 @@ export const availability: Section = {
     {
       name: "late-pacemaker",
       groups: ["availability"],
-      happens: "a database's Pacemaker starts late while admin1 is away",
-      holds: "it joins its peer",
+      happens: "Pacemaker starts late on a database node while admin1 is down",
+      holds: "the node joins its peer",
       minutes: 2,
       needs: "cluster",
       run: "by name",
@@ -105,7 +105,7 @@ export const availability: Section = {
       name: "slow-standby",
       groups: ["availability"],
       happens: "the standby database is slow",
-      holds: "it is dropped, and returns when it is quick",
+      holds: "the standby is dropped, and returns once it is fast again",
       minutes: 1.5,
       needs: "cluster",
       run: "by name",
@@ -126,8 +126,8 @@ export const availability: Section = {
     {
       name: "myisam-crash",
       groups: ["availability"],
-      happens: "a crash takes rows from a MyISAM table of the standby",
-      holds: "they are found before it counts again",
+      happens: "the standby loses rows of a MyISAM table in a crash",
+      holds: "the missing rows are detected before the standby is trusted again",
       minutes: 2,
       needs: "cluster",
       run: "by name",
@@ -151,7 +151,7 @@ export const availability: Section = {
     {
       name: "root-habits",
       groups: ["availability"],
-      happens: "MariaDB's root has a password, and the shell is talkative",
+      happens: "MariaDB's root user has a password, and the shell prints extra output",
       holds: "a failover and a copy succeed",
       minutes: 3,
       needs: "cluster",
@@ -178,7 +178,7 @@ export const availability: Section = {
       name: "confirm-dead",
       groups: ["availability"],
       happens: "MariaDB does not start on the only good copy",
-      holds: "people can give it up",
+      holds: "an operator can abandon that copy",
       minutes: 5,
       needs: "cluster",
       run: "by name",

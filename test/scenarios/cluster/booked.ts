@@ -5,12 +5,12 @@ import { requireOk } from "./steps/outcome.ts";
 
 /** These come early: an open warning stops a booked run, and after an hour Nonet foresees that the lab's small disks will fill. */
 export const booked: Section = {
-  title: "Booked runs",
+  title: "Scheduled runs",
   scenarios: [
     {
       name: "sale",
-      happens: "`/cluster scale` adds a web server for a time",
-      holds: "it comes and goes; no request fails",
+      happens: "`/cluster scale` adds a temporary web server",
+      holds: "the server is added and later removed; no request fails",
       minutes: 14,
       needs: "cluster",
       run: "on request",
@@ -19,8 +19,8 @@ export const booked: Section = {
     {
       name: "later",
       groups: ["working-day"],
-      happens: "a failover is booked",
-      holds: "it runs at its time",
+      happens: "a scheduled failover runs",
+      holds: "the failover starts at the scheduled time",
       minutes: 1,
       needs: "cluster",
       run: "on request",

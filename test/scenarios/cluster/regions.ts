@@ -18,7 +18,8 @@ export const regions: Section = {
     {
       name: "region-power",
       groups: ["region"],
-      happens: "the region loses power, the bot is lost, and Linode wants a ticket; `/failover region`",
+      happens:
+        "`/failover region` runs after the region loses power and the bot is lost; Linode requires a support ticket",
       holds: "each write is in the new cluster or in the export",
       minutes: 10,
       needs: "cluster",
@@ -28,7 +29,7 @@ export const regions: Section = {
     {
       name: "region-cut",
       groups: ["region"],
-      happens: "the region is cut off and goes on taking orders; `/failover region`",
+      happens: "`/failover region` runs while the region is cut off but still takes orders",
       holds: "each write is in the new cluster or in the export",
       minutes: 8,
       needs: "cluster",
@@ -39,7 +40,7 @@ export const regions: Section = {
     {
       name: "region-back",
       groups: ["region"],
-      happens: "`/failover region` of the healthy cluster, under visitors",
+      happens: "`/failover region` moves a healthy cluster while visitors use it",
       holds: "no write is lost",
       minutes: 5,
       needs: "cluster",

@@ -18,8 +18,8 @@ export const setUp: Section = {
     {
       name: "first-update",
       groups: ["rollout", "busy-site", "busy-database"],
-      happens: "the bot is updated; in its first build, the active database loses power",
-      holds: "the build can be finished; a backup from before restores",
+      happens: "the active database loses power during the first build after an update of the bot",
+      holds: "the build can be finished; a backup from before the update can be restored",
       minutes: 5,
       needs: "cluster",
       run: "release",

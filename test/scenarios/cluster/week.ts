@@ -8,7 +8,7 @@ const weeks = chatNames.map((chat): ClusterScenario => ({
   name: `week-${chat}`,
   groups: ["week"],
   happens: `an agency does a week's tasks for a WordPress and a Laravel, in ${chat === "slack" ? "Slack" : "Discord"}`,
-  holds: "each task needs neither nonet.yaml nor root, and no secret reaches the channel or the audit log",
+  holds: "no task needs nonet.yaml or root, and no secret reaches the channel or the audit log",
   minutes: 7,
   needs: "cluster",
   run: chat === "slack" ? "release" : "on request",
@@ -23,7 +23,7 @@ export const week: Section = {
       name: "read-only-commands",
       groups: ["week"],
       happens: "read-only commands try to write rows and files, to send mail, and to reach the site's processes",
-      holds: "nothing changes, and their words stay text",
+      holds: "nothing changes, and their arguments are treated as plain text",
       minutes: 1,
       needs: "cluster",
       run: "release",
@@ -33,7 +33,8 @@ export const week: Section = {
     {
       name: "read-only-time",
       groups: ["week"],
-      happens: "`artisan migrate:status` runs by `/site run` and on a web server, also with a database of 2 GB",
+      happens:
+        "`artisan migrate:status` runs through `/site run` and directly on a web server, including with a 2 GB database",
       holds: "both show the same migrations",
       minutes: 4,
       needs: "cluster",

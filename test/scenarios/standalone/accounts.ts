@@ -32,7 +32,8 @@ async function play({ values }: Input<typeof options>): Promise<void> {
  */
 export const accounts: StandaloneScenario<typeof options> = {
   name: "accounts",
-  happens: "a cluster is built, changed and destroyed on simulated nodes, while seeds vary Linode's API",
+  happens:
+    "a cluster is built, changed and destroyed on simulated nodes, while random seeds vary how Linode's API behaves",
   holds: "every seed passes",
   minutes: 10,
   needs: "nothing",

@@ -219,7 +219,7 @@ async function play({ values, positionals }: Input<typeof options>): Promise<voi
 export const byHand: StandaloneScenario<typeof options> = {
   name: "by-hand",
   happens: "nodes are changed by hand",
-  holds: "an alert names the change and its buttons repair it, or it does no harm",
+  holds: "an alert reports the change and its buttons repair it, or the change is harmless",
   minutes: 120,
   needs: "lab",
   run: "by name",

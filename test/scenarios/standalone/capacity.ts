@@ -78,7 +78,7 @@ async function play({ positionals }: Input): Promise<void> {
  */
 export const capacity: StandaloneScenario = {
   name: "capacity",
-  happens: "three loads run at half of their limit",
+  happens: "three workloads each run at half of their limit",
   holds: "`/cluster capacity` names what runs out, and when",
   minutes: 20,
   needs: "lab",

@@ -87,8 +87,8 @@ async function play({ positionals }: Input): Promise<void> {
 export const certificates: StandaloneScenario = {
   name: "renewals",
   groups: ["certificates", "hosting"],
-  happens: "certificates last ten minutes, and orders are interrupted",
-  holds: "nobody meets one that has ended",
+  happens: "certificates last ten minutes, and certificate orders are interrupted",
+  holds: "no visitor gets an expired certificate",
   minutes: 28,
   needs: "lab",
   run: "on request",

@@ -186,8 +186,8 @@ async function play(): Promise<void> {
 /** The demo as a person starts it, with a team in two chats: nine real machines, one life after another. */
 export const demo: StandaloneScenario = {
   name: "demo",
-  happens: "`npm run demo` builds nine machines, and a team in two chats meets faults",
-  holds: "each is told and mended; no file is lost",
+  happens: "`npm run demo` builds nine machines, and a team handles faults in two chats",
+  holds: "each fault is reported and repaired; no file is lost",
   minutes: 30,
   needs: "nothing",
   run: "on request",

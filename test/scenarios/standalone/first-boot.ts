@@ -111,7 +111,7 @@ async function play(): Promise<void> {
 
 export const firstBoot: StandaloneScenario = {
   name: "first-boot",
-  happens: "machines boot with DHCP or Network Helper, and get further addresses",
+  happens: "machines boot with DHCP or Network Helper, and get additional addresses",
   holds: "each keeps its own address and its resolvers",
   minutes: 4,
   needs: "nothing",

@@ -8,7 +8,7 @@ const options = { root: { type: "boolean", default: false } } as const;
 export const freshMachine: StandaloneScenario<typeof options> = {
   name: "fresh-machine",
   happens: "the last commit is cloned on a Debian 12 that has only git, Node.js and npm",
-  holds: "`npm test` passes, or the command that is given",
+  holds: "`npm test`, or another specified command, passes",
   minutes: 10,
   needs: "nothing",
   run: "by name",

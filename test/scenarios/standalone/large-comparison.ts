@@ -143,7 +143,7 @@ async function play({ values }: Input<typeof options>): Promise<void> {
 export const largeComparison: StandaloneScenario<typeof options> = {
   name: "large-comparison",
   happens: "two real servers with 5 GB, or 2,000 tables, are compared",
-  holds: "time grows with the data, memory does not, and writers go on",
+  holds: "the time grows with the data, memory use does not, and writes continue",
   minutes: 20,
   needs: "nothing",
   run: "by name",

@@ -79,7 +79,8 @@ async function play({ values, positionals }: Input<typeof options>): Promise<voi
 export const manySites: StandaloneScenario<typeof options> = {
   name: "many-sites",
   happens: "`/site add`, `/site change` and `/site pause` are timed with the last release, with two sites, and with 50",
-  holds: "no request fails, a slow one outlasts the change of its PHP, and a setting that breaks a site is taken back",
+  holds:
+    "no request fails, a slow request survives a change of its site's PHP, and a setting that breaks a site is rolled back",
   minutes: 25,
   needs: "lab",
   run: "by name",

@@ -204,8 +204,8 @@ async function play({ values, positionals }: Input<typeof options>): Promise<voi
  */
 export const moveIn: StandaloneScenario<typeof options> = {
   name: "move-in",
-  happens: "a WordPress with 200 posts moves in from four kinds of exports",
-  holds: "it equals the old site, and visitors are served",
+  happens: "a WordPress site with 200 posts is imported from four kinds of export",
+  holds: "the imported site matches the old one, and visitors are served",
   minutes: 25,
   needs: "lab",
   run: "by name",

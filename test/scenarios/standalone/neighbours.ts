@@ -155,8 +155,8 @@ async function play({ positionals }: Input): Promise<void> {
  */
 export const neighbours: StandaloneScenario = {
   name: "neighbours",
-  happens: "one of three sites looks for the others, and takes all that it can get",
-  holds: "it finds nothing, and the others are served",
+  happens: "one of three sites tries to access the others, and uses all the resources that it can get",
+  holds: "the site finds nothing, and the other sites are served",
   minutes: 12,
   needs: "lab",
   run: "by name",

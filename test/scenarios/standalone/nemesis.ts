@@ -192,8 +192,8 @@ async function play({ values }: Input<typeof options>): Promise<void> {
  */
 export const nemesis: StandaloneScenario<typeof options> = {
   name: "nemesis",
-  happens: "faults that a seed draws hit a cluster under writers",
-  holds: "no write is lost, and what can serve does",
+  happens: "random faults hit a cluster while clients write",
+  holds: "no write is lost, and whatever is able to serve does so",
   minutes: 80,
   needs: "lab",
   run: "by name",
@@ -215,7 +215,7 @@ export const randomFaults: typeof nemesis = {
   ...nemesis,
   name: "random-faults",
   happens: "ten rounds of faults in the databases, admin1 and the API, drawn from a fixed seed",
-  holds: "what can serve does",
+  holds: "whatever is able to serve does so",
   minutes: 28,
   run: "on request",
   // With a new seed each time, a failed scenario could pass by drawing easier faults.

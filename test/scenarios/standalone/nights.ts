@@ -40,8 +40,8 @@ async function play({ positionals }: Input): Promise<void> {
  */
 export const nights: StandaloneScenario = {
   name: "nights",
-  happens: "faults come at night, with the bot's clock moved on",
-  holds: "Nonet does what it may, and calls people for the rest",
+  happens: "faults occur at night, with the bot's clock set forward",
+  holds: "Nonet does what it is allowed to do, and pages people for the rest",
   minutes: 60,
   needs: "lab",
   run: "by name",

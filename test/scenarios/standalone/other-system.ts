@@ -80,8 +80,8 @@ async function trySystem(os: (typeof others)[number]): Promise<void> {
 
 export const otherSystem: StandaloneScenario = {
   name: "other-system",
-  happens: "nine containers with each further Debian get their configuration",
-  holds: "a second look finds nothing to do, and each site has its sandbox",
+  happens: "nine containers are configured for each additional Debian version",
+  holds: "a second pass finds nothing to change, and each site has its sandbox",
   minutes: 4,
   needs: "nothing",
   run: "on request",

@@ -127,7 +127,7 @@ async function play(): Promise<void> {
 export const realStorage: StandaloneScenario = {
   name: "real-storage",
   happens: "the storage pair and two web servers run on real DRBD and NFS, without a bot",
-  holds: "files, locks and caches behave as the manual says, also when the storage moves",
+  holds: "files, locks and caches behave as the manual says, even when the storage fails over",
   minutes: 2,
   needs: "nothing",
   run: "ci",

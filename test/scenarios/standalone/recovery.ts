@@ -205,8 +205,8 @@ async function play(): Promise<void> {
 export const recovery: StandaloneScenario = {
   name: "lost-bot",
   groups: ["recovery"],
-  happens: "backups are damaged and deleted; then cluster and bot are lost",
-  holds: "all comes back in another region",
+  happens: "backups are damaged and deleted; then the cluster and the bot are lost",
+  holds: "everything is restored in another region",
   minutes: 20,
   needs: "lab",
   run: "on request",

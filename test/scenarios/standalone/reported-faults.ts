@@ -116,8 +116,8 @@ async function play({ values, positionals: named }: Input<typeof options>): Prom
  */
 export const reportedFaults: StandaloneScenario<typeof options> = {
   name: "reported-faults",
-  happens: "web servers and sites go bad in ten ways at once",
-  holds: "in eight, visitors hardly suffer",
+  happens: "web servers and sites fail in ten ways at the same time",
+  holds: "in eight of the ten cases, visitors are barely affected",
   minutes: 1,
   needs: "nothing",
   run: "by name",
@@ -129,7 +129,7 @@ export const plainServer: typeof reportedFaults = {
   ...reportedFaults,
   name: "plain-server",
   happens: "the same requests go to Nonet and to plain nginx",
-  holds: "only intended differences",
+  holds: "the responses differ only as intended",
   minutes: 2,
   run: "on request",
   args: ["--differential", "--seeds", "50"],

@@ -82,7 +82,7 @@ async function play({ values, positionals }: Input<typeof options>): Promise<voi
  */
 export const sequences: StandaloneScenario<typeof options> = {
   name: "sequences",
-  happens: "commands, edits and faults come in an order that a seed draws",
+  happens: "commands, edits and faults occur in random order",
   holds: "visitors are served, and the buttons lead to a healthy cluster",
   minutes: 20,
   needs: "nothing",

@@ -107,7 +107,7 @@ async function play(): Promise<void> {
 export const serviceUpdate: StandaloneScenario = {
   name: "service-update",
   happens: "the package runs as a service on a machine of the lab, and is updated",
-  holds: "it goes back on request, and by itself from a broken version",
+  holds: "the update is rolled back on request, and automatically if the new version is broken",
   minutes: 1.5,
   needs: "nothing",
   run: "on request",

@@ -6,7 +6,7 @@ import { runProgram } from "../shared/run-program.ts";
 export const service: StandaloneScenario = {
   name: "service",
   happens: "the service is installed under a real systemd, loses its database, and is killed",
-  holds: "it comes back each time",
+  holds: "the service recovers each time",
   minutes: 5,
   needs: "nothing",
   run: "by name",

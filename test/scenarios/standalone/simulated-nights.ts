@@ -11,7 +11,7 @@ export const simulatedNights: StandaloneScenario<typeof options> = {
   name: "unattended",
   groups: ["simulated-nights"],
   happens: "a month of nights with 100 faults, on simulated nodes",
-  holds: "Nonet starts only what it may",
+  holds: "Nonet starts only the runs that it is allowed to",
   minutes: 12,
   needs: "nothing",
   run: "on request",

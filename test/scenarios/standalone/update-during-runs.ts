@@ -75,8 +75,8 @@ async function play({ values, positionals }: Input<typeof options>): Promise<voi
  */
 export const updateDuringRuns: StandaloneScenario<typeof options> = {
   name: "update-during-runs",
-  happens: "the last release is killed after each step of its runs, and today's code goes on",
-  holds: "each run ends well, or asks for its command again",
+  happens: "the last release is killed after each step of its runs, and the current code resumes them",
+  holds: "each run succeeds, or asks for its command to be run again",
   minutes: 40,
   needs: "nothing",
   run: "by name",

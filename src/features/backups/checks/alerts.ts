@@ -53,7 +53,7 @@ export interface WatchedBackups extends BackupRecords {
 /** Explanation of the risk of having no backups. */
 export const unprotectedAdvice =
   "A wrong command, a bad update or a break-in can destroy both copies of a site, " +
-  "because each change is replicated at once.";
+  "because every change is replicated immediately.";
 
 /** Raises one notice if a cluster has sites but no backups. */
 export function checkUnprotected(cluster: string, sites: readonly string[]): DetailedCheckResult {
@@ -116,7 +116,7 @@ function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyo
 
   const risk =
     until === null
-      ? "If the cluster is lost, they cannot be restored."
+      ? "If the cluster is lost, this data cannot be restored."
       : compose`Changes since ${asDateTime(until)} are not backed up.`;
   return checkResult(
     completeAlert(subject, {
@@ -203,7 +203,8 @@ export function describeNewGaps({ state, now, gapsKnownUntil, retentionDays }: W
   return listGaps(state.databases.stretches ?? [])
     .filter(({ before }) => before > since && before < now - lateMs.databases)
     .map(
-      ({ before, after }) => compose`No time between ${asDateTime(before)} and ${asDateTime(after)} can be restored.`,
+      ({ before, after }) =>
+        compose`You cannot restore to any point between ${asDateTime(before)} and ${asDateTime(after)}.`,
     );
 }
 
@@ -215,7 +216,7 @@ function checkGaps(backups: WatchedBackups): Alert | null {
     {},
     {
       title: "the backups of the databases have a gap",
-      text: compose`${joinText(gaps.slice(-3))} That part of the binary log is damaged or was lost. The full backup after it has all data.`,
+      text: compose`${joinText(gaps.slice(-3))} That part of the binary log is damaged or was lost. The full backup after the gap contains all the data.`,
       next: { command: `/backup settle ${backups.cluster}`, label: "Clear the alert" },
     },
   );
@@ -287,7 +288,7 @@ function checkTrials(backups: WatchedBackups): Alert | null {
   if (watchedMs < dayMs) return null;
   if (now - findLastProof(backups) < unprovenMs) return null;
 
-  const reason = test?.problem ?? "Nonet normally tests one every week.";
+  const reason = test?.problem ?? "Nonet normally tests a restore every week.";
   return toAlert(
     "no restore has succeeded for two weeks",
     `Only a restore proves that the backups are complete. ${reason}`,
@@ -317,6 +318,6 @@ function checkSheet({ cluster, sheet, watchedMs, state: { recoveryPoint } }: Wat
 
 /** Explains what the recovery sheet is for, and how to get it. */
 export const adviseSheet = (cluster: string): string =>
-  "Without it, nobody can decrypt the backups if the bot's machine is lost. " +
+  "Without the sheet, nobody can decrypt the backups if the bot's machine is lost. " +
   `Print it on that machine with nonet recovery-sheet ${cluster}. ` +
   `Store it elsewhere, then run /backup sheet ${cluster} with the confirmation word on the sheet.`;

@@ -120,7 +120,7 @@ function visitorsFailError({ blueprint }: Cluster, failed: readonly NodeProbe[])
   const failures = [...new Set(failed.map(({ failure }) => failure))].join(", ");
   return new OpsError({
     code: "visitors_fail",
-    message: `Before this run, ${nameSites(failed)} answered at the public address. Now visitors fail: ${failures}.`,
-    hint: `/cluster status ${blueprint.name} shows what is wrong, and what helps.`,
+    message: `Before this run, ${nameSites(failed)} answered at the public address. Now requests fail: ${failures}.`,
+    hint: `/cluster status ${blueprint.name} shows what is wrong and how to fix it.`,
   });
 }

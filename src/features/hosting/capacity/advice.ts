@@ -144,7 +144,7 @@ function listTemporaryServers({ blueprint, bookedUntil, isRush, now }: AdviceInp
   if (bookedUntil !== null) {
     const [period, words] =
       bookedUntil - now > shortestStayMs
-        ? [`until ${formatDateTime(bookedUntil)}`, "until the booked end"]
+        ? [`until ${formatDateTime(bookedUntil)}`, "until the scheduled end"]
         : ["for 1d", "for a day"];
     return more.map((one) => ({
       ...one,

@@ -43,7 +43,7 @@ export async function proveOff(context: PlanContext, cluster: Cluster, node: Nod
   const observation = await observeWithSites(context, cluster);
   const machine = providerMachine(observation, node);
   if (observation.provider.known && machine !== "offline") {
-    const why = `it is ${machine} at Linode, and Nonet only boots what is offline`;
+    const why = `it is ${machine} at Linode, and Nonet only boots nodes that are offline`;
     return { isProven: false, code: "not_offline", why };
   }
 
@@ -72,7 +72,7 @@ export async function proveHealthy(context: PlanContext, cluster: Cluster, addsN
   for (const node of cluster.nodes) {
     if (!(await answersQuickly(context, cluster, node))) return inDoubt(`${node.name} answers slowly`);
   }
-  return proven("All nodes answer at once, and none of them has a fault.");
+  return proven("All nodes answer promptly, and none of them has a fault.");
 }
 
 async function answersQuickly(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
@@ -118,12 +118,12 @@ function findBlindSpot(observation: ClusterObservation, lost?: Node): string | n
   );
   if (away.length > 0) {
     const names = joinWithAnd(away.map(({ node }) => node.name));
-    return `${names} cannot be seen running${lost ? ", either" : ""}`;
+    return `${names} cannot be confirmed as running${lost ? ", either" : ""}`;
   }
 
   for (const { node, units, interfaces, pair, quorum, database, drbd, sync } of others) {
     for (const fact of [units, interfaces, pair, quorum, database, drbd, sync]) {
-      if (fact?.known === false) return `not everything is known (${node.name}: ${fact.why})`;
+      if (fact?.known === false) return `part of the cluster's state is unknown (${node.name}: ${fact.why})`;
     }
   }
   return null;
@@ -146,7 +146,7 @@ async function findOtherProblem(
   if (unexplained !== undefined) return `something else is wrong: ${unexplained.title}`;
 
   const unserved = roles.find((role) => isRoleServed(observation, role) !== true);
-  if (unserved !== undefined) return `no ${unserved} node serves`;
+  if (unserved !== undefined) return `no ${unserved} node is serving`;
   const sites = (observation.sites ?? []).filter(({ state }) => !addsNode || state === "down" || state === "unknown");
   return listSiteRows({ sites })[0]?.findings[0]?.message ?? null;
 }
@@ -173,7 +173,7 @@ async function findLogin(context: PlanContext, cluster: Cluster, nodes: readonly
     nodes.map(async (node) => ({ node, terminals: await queryFact(context, cluster, node, openTerminals) })),
   );
   for (const { node, terminals } of replies) {
-    if (!terminals.known) return `${node.name} does not say who is logged in`;
+    if (!terminals.known) return `Nonet cannot tell who is logged in on ${node.name}`;
     if (terminals.value.length > 0) return `somebody may be logged in on ${node.name}`;
   }
   return null;
@@ -193,7 +193,7 @@ async function findIntendedShutdown(
   if (isManual) return "somebody has shut it down at Linode";
 
   const job = jobs.value.find(({ action }) => disruptiveJob.test(action));
-  return job === undefined ? null : `Linode has had the job ${job.action} for it`;
+  return job === undefined ? null : `Linode's events show the job ${job.action} for the node`;
 }
 
 /** Whether Pacemaker reports a successful fencing that matches the time of a shutdown at Linode. */
@@ -226,8 +226,8 @@ async function findSignOfLife(
     const isSilentOnCorosync = peer === undefined || valueIfKnown(heard)?.includes(node.index) === false;
     if (isSilentOnArp && isSilentOnCorosync) continue;
 
-    if (arp.known && heard.known) return `${neighbour.name} still hears it`;
-    return `${neighbour.name} cannot say whether it hears it`;
+    if (arp.known && heard.known) return `${neighbour.name} can still reach the node`;
+    return `${neighbour.name} cannot tell whether the node is reachable`;
   }
   return null;
 }
@@ -238,12 +238,14 @@ function findCountedVote({ observations }: ClusterObservation): string | null {
     if (quorum?.known !== true) return false;
     return (quorum.value?.votes ?? Infinity) >= (quorum.value?.expected ?? 0);
   });
-  return withAllVotes === undefined ? null : `${withAllVotes.node.name} still counts its vote`;
+  return withAllVotes === undefined ? null : `${withAllVotes.node.name} still counts the node's quorum vote`;
 }
 
 function describeSilence(cluster: Cluster, node: Node): string {
-  if (node.privateIp === null) return "All pairs miss its vote.";
+  if (node.privateIp === null) return "The node's quorum vote is missing in every pair.";
 
   const neighbour = peerOf(cluster, node)?.name ?? "Neither load balancer";
-  return node.role === "web" ? `${neighbour} hears it.` : `${neighbour} hears it neither by Corosync nor by ARP.`;
+  return node.role === "web"
+    ? `${neighbour} can reach the node.`
+    : `${neighbour} cannot reach the node by Corosync or by ARP.`;
 }

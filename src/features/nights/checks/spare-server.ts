@@ -20,8 +20,8 @@ export function findReasonToKeep(
   const { name, nodes } = cluster.blueprint;
   const last = `web${nodes.web.count}`;
   if (!cluster.nodes.some((one) => one.name === node))
-    return { code: "in_doubt", why: "an earlier scaling is not finished" };
-  if (node !== last) return { code: "not_last", why: `${last} was added later, and has to leave first` };
+    return { code: "in_doubt", why: "an earlier scaling operation has not finished" };
+  if (node !== last) return { code: "not_last", why: `${last} was added later, and must be removed first` };
 
   const concern = round?.open.map(addSubject).find(isConcern);
   if (concern !== undefined) return { code: "unwell", why: `${name} is not healthy (${concern.title})` };

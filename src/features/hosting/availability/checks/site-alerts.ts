@@ -79,7 +79,7 @@ const reportOverload = (cluster: string, health: SiteHealth): Alert =>
     {
       severity: (health.overload?.share ?? 0) >= criticalShare ? "critical" : "warning",
       title: `${describeFailingSites([health])}: ${describeOverloadShare(health)}`,
-      text: `It serves as many as it can. The others give up, or get status 503 after a minute.${describeFurtherErrors(health)}`,
+      text: `The site serves as many visitors as it can. The others give up, or get status 503 after a minute.${describeFurtherErrors(health)}`,
       next: { command: `/site logs ${cluster} ${health.site} slow`, label: "What is slow?" },
     },
   );
@@ -94,7 +94,7 @@ const reportDown = (cluster: string, health: SiteHealth): Alert =>
     { site: health.site },
     {
       title: describeFailingSites([health]),
-      text: `Its health check fails at the public address (${describeSymptoms(health)}).`,
+      text: `The site's health check fails at the public address (${describeSymptoms(health)}).`,
       next:
         health.site === statusPageName
           ? { command: `/inspect all ${cluster}`, label: "Inspect all" }
@@ -130,10 +130,10 @@ function explainServer(failures: readonly ServerFailure[]): Text {
   const ejected = failures.filter(({ ejectedAt }) => ejectedAt !== undefined);
   const [first] = ejected;
   if (first?.ejectedAt === undefined)
-    return `The health check fails there (${failures[0]?.failure}), and passes on another web server.`;
+    return `The health check fails on this web server (${failures[0]?.failure}), but passes on another.`;
   return joinText([
-    compose`The load balancer ejected it for ${first.site} at ${asTime(first.ejectedAt)}: ${first.failure}.`,
-    `Visitors of ${nameSites(ejected)} go to the other web servers, if those can take them, until it serves well again.`,
+    compose`The load balancer ejected this web server for ${first.site} at ${asTime(first.ejectedAt)}: ${first.failure}.`,
+    `Visitors of ${nameSites(ejected)} are sent to the other web servers, if those can handle them, until this server recovers.`,
   ]);
 }
 
@@ -142,7 +142,8 @@ function addLastChange(alert: Alert, runs: readonly PastRun[], onset: number): A
     runs.filter(({ from, to }) => from <= onset && to >= onset - dayMs),
     alert.site,
   );
-  const change = run === undefined ? "none by Nonet in the day before" : compose`${run.command} at ${asTime(run.from)}`;
+  const change =
+    run === undefined ? "none by Nonet in the preceding 24 hours" : compose`${run.command} at ${asTime(run.from)}`;
   return { ...alert, facts: [["last change", change]] };
 }
 

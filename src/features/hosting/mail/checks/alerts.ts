@@ -12,12 +12,12 @@ const graceMs = 5 * minuteMs;
 
 /** Explains a line of nullmailer's log in words that say what to do. */
 export function explainRefusal(logLine: string | null): string {
-  if (logLine === null) return "nothing has been passed to the relay; the storage may be away";
+  if (logLine === null) return "nothing has been passed to the relay; the storage may be unavailable";
 
   const quoted = `“${maskLogText(logLine)}”`;
   const isAboutLogin = /^53[0458]\b|authentication|credentials|password|\blogin\b/i.test(logLine);
   if (isAboutLogin)
-    return `the relay refuses the user or the password: ${quoted}; correct “mail.user” in nonet.yaml or MAIL_PASSWORD, restart Nonet, and run /cluster build`;
+    return `the relay rejects the user name or the password: ${quoted}; correct “mail.user” in nonet.yaml or MAIL_PASSWORD, restart Nonet, and run /cluster build`;
   if (/certificate|\bTLS|\bSSL/i.test(logLine)) return `no secure connection to the relay can be made: ${quoted}`;
 
   const isSmtpReply = /^\d{3}/.test(logLine);
@@ -33,7 +33,7 @@ function adviseOnPort(logLine: string): string {
   // The port comes from the log, because a node may use another one than today's settings.
   if (port === undefined) return "check the host and the port in “mail.relay”, and run /cluster build";
   if (portsBlockedByLinode.has(port)) return `Linode blocks port ${port} for newer accounts until its support opens it`;
-  return `check that the relay offers port ${port}, or name another one in “mail.relay”`;
+  return `check that the relay offers port ${port}, or set another port in “mail.relay”`;
 }
 
 /** The first failure that any web server has logged; `null` without one. */
@@ -66,15 +66,15 @@ function checkSiteMail(cluster: string, site: ServedSite, queues: readonly MailQ
     const reason = explainRefusal(findRefusal(queues));
     raise("waiting", {
       title: `${waiting.mails} of ${site.name} not sent; the oldest is from ${formatUtcTime(waiting.since)}`,
-      text: `The reason: ${reason}. Nothing is lost: they are tried again every two minutes, for a week.`,
+      text: `The reason: ${reason}. Nothing is lost: delivery is retried every two minutes for a week.`,
     });
   }
 
   const held = findBacklog(queues, site, "held");
   if (held !== null) {
     raise("held", {
-      title: `${held.mails} of ${site.name} held: it sends more than ${site.hourlyMails} an hour`,
-      text: "A form may be abused. If the mails are wanted, send them and raise “mail.hourly” of the site.",
+      title: `${held.mails} of ${site.name} held: the site is sending more than ${site.hourlyMails} an hour`,
+      text: "Somebody may be abusing a form on the site. If the mails are legitimate, send them and raise the site's “mail.hourly” limit.",
       more: [
         { command: toCommand("send"), label: "Send them" },
         { command: toCommand("delete"), label: "Delete them" },
@@ -86,7 +86,7 @@ function checkSiteMail(cluster: string, site: ServedSite, queues: readonly MailQ
   if (refused !== null) {
     raise("refused", {
       title: `the relay has refused ${refused.mails} of ${site.name}`,
-      text: "The relay may not know the sender, or the recipient does not exist. They are kept for 30 days.",
+      text: "The relay may not know the sender, or the recipient may not exist. The mails are kept for 30 days.",
       more: [
         { command: `${toCommand("send")} refused`, label: "Send them again" },
         { command: `${toCommand("delete")} refused`, label: "Delete them" },

@@ -35,7 +35,9 @@ function checkSpf(name: string, { spf }: MailSettings, records: TxtRecordsByName
     return fixByHand(`add include:${spf} to the TXT record of ${name}, before its “all”.`);
   }
   if (spf === undefined) {
-    return fixByHand(`${name} has no record. Your mail service names one; with “mail.spf”, Nonet can write it.`);
+    return fixByHand(
+      `${name} has no record. Your mail service provides the value. If you set “mail.spf”, Nonet can write the record.`,
+    );
   }
 
   // Neutral about all other senders: the domain may send from elsewhere, too.
@@ -64,5 +66,5 @@ function checkDkim(domain: string, { dkim }: MailSettings, records: TxtRecordsBy
 
   const name = `${dkim}._domainkey.${domain}`;
   if ((records[name] ?? []).length > 0) return [];
-  return [{ name, value: null, text: `DKIM: ${name} has no record; your mail service names it.` }];
+  return [{ name, value: null, text: `DKIM: ${name} has no record; your mail service provides the value.` }];
 }

@@ -23,7 +23,7 @@ export const releaseCheckEndpoint = { address: "127.0.0.1:8081", header: "X-None
 export const ReleaseName = z
   .string()
   .regex(/^\d{4}-\d\d-\d\d-\d{6}$/, "expected a release such as 2026-12-21-083112; /site status lists them")
-  .describe("name of a release in /site status");
+  .describe("name of a release, as listed by /site status");
 
 function locateArchive({ site, release, version }: Pick<z.infer<typeof BuiltRelease>, "site" | "release" | "version">) {
   const folder = version === undefined ? siteStorage({ name: site }) : `${versionsFolder({ name: site })}/${version}`;

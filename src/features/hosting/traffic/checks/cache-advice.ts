@@ -3,7 +3,7 @@ import type { ServedSite } from "#core/settings/served-site.ts";
 import type { LoadReading } from "./load-sample.ts";
 
 export const whenCacheIsUnsuitable =
-  "The page cache is unsuitable if pages depend on the visitor's address, country, language or browser: all would get the first visitor's page.";
+  "The page cache is unsuitable if pages depend on the visitor's address, country, language or browser: everyone would get the first visitor's page.";
 
 interface CacheOffer {
   readonly text: string;
@@ -19,7 +19,7 @@ export function offerCache({ cluster, sitesInFile }: LoadReading, busy: ServedSi
   const isInFile = sitesInFile.includes(site.name);
   const how = isInFile ? " (“cache: true” in nonet.yaml)" : "";
   return {
-    text: `Public pages of ${site.name} could come from the page cache${how}. ${whenCacheIsUnsuitable}`,
+    text: `Public pages of ${site.name} could be served from the page cache${how}. ${whenCacheIsUnsuitable}`,
     commands: isInFile ? [] : [{ command: `/site change ${name} ${site.name} cache=on`, label: "Cache its pages" }],
   };
 }

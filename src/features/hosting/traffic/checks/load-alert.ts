@@ -46,13 +46,13 @@ export function describeOverload(
   const [next = null, ...more] = [...commands, ...(cache?.commands ?? [])];
   const effect = reading.turnsVisitorsAway
     ? "Visitors give up, or get status 503 after a minute"
-    : "Visitors wait, or will soon";
+    : "Visitors have to wait, or soon will";
   const alert: Alert = createAlert(
     "load",
     {},
     {
       title,
-      text: `${effect}. ${text} /cluster capacity ${blueprint.name} has the figures.${cache === null ? "" : ` ${cache.text}`}`,
+      text: `${effect}. ${text} /cluster capacity ${blueprint.name} shows the figures.${cache === null ? "" : ` ${cache.text}`}`,
       cause: `${heavy === null ? title : "one client"}, ${blueprint.nodes.web.count} web servers`,
       next,
       more,
@@ -73,7 +73,7 @@ function findBottlenecks({ cluster }: LoadReading, samples: readonly LoadSample[
 
 function describeBottlenecks({ database, processors, site }: Bottlenecks): string {
   if (database) return "the database is busy";
-  if (processors || site === undefined) return "the web servers are full";
+  if (processors || site === undefined) return "the web servers are overloaded";
   return `the workers of ${site.name} are busy`;
 }
 
@@ -99,7 +99,7 @@ function adviseOnBottlenecks(reading: LoadReading, bottlenecks: Bottlenecks, sit
   const advice = reading.advice?.direction === "larger" ? reading.advice : null;
   if (bottlenecks.database) {
     const text =
-      "Another web server would wait as well. " +
+      "An extra web server would only wait for the database too. " +
       `Fix the slowest queries, or choose a larger plan with /cluster scale ${name} db.`;
     const plan = advice?.role === "db" ? [suggestAdvice(advice)] : [];
     return { text, commands: [...plan, ...suggestLogs(reading, site, "database")], needsServer: false };
@@ -110,11 +110,11 @@ function adviseOnBottlenecks(reading: LoadReading, bottlenecks: Bottlenecks, sit
   const needsServer = reading.traffic !== null && !isAtMaximum;
   const logs = suggestLogs(reading, site, "slow");
   if (advice !== null && (needsServer || advice.kind === "workers")) {
-    const text = `With ${advice.size}, there is room for ${formatFactor(advice.factor)} the peak.`;
+    const text = `With ${advice.size}, there is capacity for ${formatFactor(advice.factor)} the peak load.`;
     return { text, commands: [suggestAdvice(advice), ...logs], needsServer };
   }
-  const limit = isAtMaximum ? " There are as many web servers as “nodes.web.max” allows." : "";
-  return { text: `Faster pages would help.${limit}`, commands: logs, needsServer };
+  const limit = isAtMaximum ? " The cluster already has as many web servers as “nodes.web.max” allows." : "";
+  return { text: `Making the pages faster would help.${limit}`, commands: logs, needsServer };
 }
 
 function suggestThrottle({ cluster }: LoadReading, site: ServedSite | undefined): SuggestedCommand[] {
