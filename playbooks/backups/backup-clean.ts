@@ -32,7 +32,7 @@ async function findStandby(context: PlanContext, cluster: Cluster, role: "db" | 
   const kind = role === "db" ? "database" : "storage node";
   throw new OpsError({
     code: "no_standby",
-    message: `No ${kind} of ${name} is in standby to prune the backups; the active one serves visitors.`,
+    message: `No ${kind} of ${name} is available as a standby to prune the backups; the active node is serving visitors.`,
     state: "No backup was deleted.",
     hint: `/cluster status ${name} shows what is wrong with the pair. Nonet retries automatically.`,
   });

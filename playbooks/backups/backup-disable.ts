@@ -24,7 +24,8 @@ export const backupDisable = playbook({
   async plan({ services }, { cluster: name }) {
     const { nodes } = await loadCluster(services, name);
     const access = await services.vault.backups.read(name);
-    if (access === null) return { summary: `Backups of ${name} are off; checks that no node makes any.` };
+    if (access === null)
+      return { summary: `Backups of ${name} are already off. Checks that no node still makes backups.` };
 
     const configured = await services.clusters.configured(name);
     if (configured?.backup !== undefined) throw configuredError(name);
@@ -33,7 +34,7 @@ export const backupDisable = playbook({
     return {
       summary: `Stops all backups of ${name}: later mistakes or break-ins cannot be undone. ${remaining}`,
       impact: "No outage expected.",
-      losses: [{ kind: "copy", name: "the backups of all that is written from now on" }],
+      losses: [{ kind: "copy", name: "backups of everything written from now on" }],
       changes: backupChanges(nodes, { have: `in ${access.region ?? access.endpoint}`, want: "nowhere" }),
     };
   },
@@ -56,7 +57,7 @@ export const backupDisable = playbook({
     const text = joinSentences(
       idle !== null && `${describeRemaining(idle)} /backup enable ${name} resumes them.`,
       startsBackups(wanted, await readBackupUse(run.services.vault.backups, name)) &&
-        `The next build offers to switch them on. ${describeHowToDecline(name)}`,
+        `The next build offers to switch backups on again. ${describeHowToDecline(name)}`,
     );
     return { ok: true, verdict: `Backups of ${name} are off`, text };
   },
@@ -82,7 +83,7 @@ function describeRemaining({ region, buckets }: Pick<IdleBackups, "region" | "bu
   const names = joinWithAnd([...new Set(Object.values(buckets))]);
   if (region === null) return `The backups in ${names} are kept.`;
   return (
-    `The backups in ${names} are kept and still cost $5 a month with 250 GB and $0.02 for each GB more. ` +
+    `The backups in ${names} are kept and still cost $5 a month for up to 250 GB, plus $0.02 for each extra GB. ` +
     `Locked backups cannot be deleted for 35 days. ${storageBillingHint}`
   );
 }

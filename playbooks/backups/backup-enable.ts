@@ -24,14 +24,14 @@ export const backupEnable = playbook({
       .string()
       .regex(/^[a-z]{2}-[a-z0-9-]{1,30}$/, "a region is named like us-east")
       .optional()
-      .describe("Linode region of the buckets; by default, the nearest besides the cluster's")
+      .describe("Linode region of the buckets; by default, the nearest one other than the cluster's")
       .meta({ examples: ["us-east"] }),
     lock: BackupLock.optional()
       .describe("compliance: nobody can delete backups before 35 days have passed, not even the owner of the account")
       .meta({ examples: ["compliance"] }),
   }),
   risk: "reversible",
-  impact: "No service restarts. The first backups load the databases and the storage.",
+  impact: "No service restarts. The first backups put extra load on the databases and the storage.",
 
   async plan(context, { cluster: name, ...choice }) {
     const { blueprint, nodes } = await loadCluster(context.services, name);
@@ -39,7 +39,7 @@ export const backupEnable = playbook({
     if (access !== null) {
       const place = access.region ?? access.endpoint;
       if (choice.region !== undefined && choice.region !== place) throw otherBackupsError(name, place, choice.region);
-      return { summary: `Backups of ${name} are on, in ${place}; checks that all nodes are set up for them.` };
+      return { summary: `Backups of ${name} are already on, in ${place}. Checks that all nodes are set up for them.` };
     }
 
     const place = await findBackupPlace(context, blueprint, choice.region);

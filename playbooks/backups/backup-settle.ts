@@ -38,7 +38,7 @@ export const backupSettle = playbook({
     const change = { field: "stand", have: String(alarms.length), want: "0" };
     return {
       summary:
-        "Clears these alarms. Backups that others deleted can be recovered for 30 more days, then they are gone: " +
+        "Clears these alarms. Backups that others deleted can be recovered for only 30 more days. The alarms: " +
         alarms.join(" "),
       impact: "No outage expected.",
       losses: [{ kind: "copy", name: "backups that others have deleted, after 30 more days", isPossible: true }],

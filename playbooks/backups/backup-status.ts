@@ -46,7 +46,7 @@ type Report = z.infer<typeof Report>;
 /** Reports each site's recovery point, its last restore test, and any problems. */
 export const backupStatus = playbook({
   name: "backup status",
-  summary: "Show up to when each site can be restored, and when that was last tested",
+  summary: "Show each site's latest restore point, and when a restore was last tested",
   access: "viewer",
   input: clusterInput,
   risk: "read",
@@ -184,7 +184,7 @@ function describeDetails(
     describeStorage(access, Object.values(care?.bytes ?? {})),
     access.lock === null
       ? "The buckets have no locks: anyone with access to a node can delete the backups."
-      : "Locks prevent anyone with access to a node from deleting them.",
+      : "Locks prevent anyone with access to a node from deleting the backups.",
   ];
 
   // The single site of a cluster has no name that a command takes.

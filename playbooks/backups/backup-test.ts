@@ -132,7 +132,7 @@ function summarize(name: string, result: TrialResult, record: BackupTest, leftov
   const rows = compared.map((site) => [site.name, site.answer, site.problem ?? "as in the cluster"]);
   const notes = reports.filter(({ note }) => note !== null).map((report) => `${report.name}: ${report.note}`);
   const details = {
-    ...(notes.length > 0 && { text: ["A restore from these backups would say:", ...notes].join("\n") }),
+    ...(notes.length > 0 && { text: ["A restore from these backups would report:", ...notes].join("\n") }),
     table: { columns: ["site", "answer", "restored"], rows },
     data: { until, sites: record.sites, seconds: record.seconds },
   };

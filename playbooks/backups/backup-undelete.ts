@@ -24,8 +24,8 @@ export const backupUndelete = playbook({
     return {
       summary: joinText([
         compose`Recovers all backups of ${cluster} that were deleted or replaced since ${asDateTime(since)}.`,
-        "Whoever did it has the key of a node:",
-        compose`first find out how, and run ${asCommand(`/cluster rekey ${cluster}`)}, or it happens again.`,
+        "Whoever did this has a node's key.",
+        compose`First find out how they got it and run ${asCommand(`/cluster rekey ${cluster}`)}, or it will happen again.`,
       ]),
       changes: ["databases", "files"].map((key) => ({ node: cluster, operation: "backups", key, changes: [change] })),
     };

@@ -45,7 +45,7 @@ export const build = playbook({
     sites: z
       .enum(["empty"])
       .optional()
-      .describe("empty: start from scratch, although a deleted cluster has left backups"),
+      .describe("empty: start from scratch, even if a deleted cluster has left backups"),
   }),
   risk: "reversible",
   plan: (context, input) => planBuild(context, input.cluster, input.sites === "empty"),
@@ -91,7 +91,7 @@ export const build = playbook({
       const ways = rejoins.length > 0 ? rejoins : [{ command: again, label: "Build again" }];
       const rest =
         left.length > 0 &&
-        `Not applied, because the plan did not have it or a pair lacked a node: ${nameSome(left.map(({ key, node }) => `${key} on ${node}`))}. Run ${rejoins.map(({ command }) => `${command}, then `).join("")}${again} again.`;
+        `These changes were not applied, because they were not in the plan or a pair was missing a node: ${nameSome(left.map(({ key, node }) => `${key} on ${node}`))}. Run ${rejoins.map(({ command }) => `${command}, then `).join("")}${again} again.`;
       return settleRecords(run, cluster, {
         ok: verification.ok,
         ...(verification.ok && {

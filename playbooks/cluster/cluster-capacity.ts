@@ -55,7 +55,7 @@ function findKeptPeriod(text: string, now: number): Period {
   const { from, to } = findPeriod(typed, now, zone, hint);
   // A month of the calendar may have a day more.
   if (from < now - (keptDays + 1) * dayMs)
-    throw badTime(`“${typed}” begins too long ago: the load is kept for ${keptDays} days.`, hint);
+    throw badTime(`“${typed}” starts too far back: the load history is kept for ${keptDays} days.`, hint);
   if (to - from < minuteMs) throw badTime(`“${typed}” is too short: the load is measured once a minute.`, hint);
   return { from, to };
 }

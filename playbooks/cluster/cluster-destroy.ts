@@ -104,7 +104,7 @@ export const destroy = playbook({
         : ` Kept, because they are not in the inventory: ${foreign.map(({ label }) => label).join(", ")}.`;
     const hasRetired = (await context.services.clusters.generations.list(name)).length > 0;
     const retired = hasRetired
-      ? ` The machines that a region failover or its drill has left stay until /cluster delete-retired ${name}.`
+      ? ` Machines left over from a region failover or region drill are kept until you run /cluster delete-retired ${name}.`
       : "";
     return planRelease(context, await findRelease(context, name, ours), {
       summary: `Deletes ${pluralize(ours.length, "machine")} with all data.${retired}${kept}${describeReserved(await addReserved(context, name, ours))}`,
@@ -169,7 +169,7 @@ async function describeBackups(context: PlanContext, name: string): Promise<stri
   if ((await backups.read(name)) !== null)
     return joinSentences("The backups are kept and still billed.", await describeLastBackup(context, name));
   return (await backups.readIdle(name))?.wereUsed === true
-    ? "Backups are off, so no last one is made. The earlier ones are kept and still billed."
+    ? "Backups are off, so no final backup is made. Earlier backups are kept and still billed."
     : "There are no backups.";
 }
 
@@ -208,11 +208,11 @@ async function backUpOrAsk(run: Run, name: string): Promise<string> {
     const onlyOn = "these machines";
     const outcome = await run.ask({
       name: "without backup",
-      title: "Decide without a last backup",
+      title: "Decide whether to delete without a final backup",
       risk: "dataloss",
       losses: [{ kind: "rows", onlyOn }, { kind: "files", onlyOn }, { kind: "mail" }],
       evidence: { facts: [["why", missing]] },
-      question: `The last backup of ${name} is incomplete. Delete its machines all the same?`,
+      question: `The last backup of ${name} is incomplete. Delete the cluster's machines anyway?`,
       otherwise: "no machine is deleted",
     });
     if (outcome === "approved") return;
@@ -223,7 +223,8 @@ async function backUpOrAsk(run: Run, name: string): Promise<string> {
       next: [{ command: `/backup status ${name}`, label: "Show the backups" }],
     });
   };
-  if (cluster === null) await confirm({ missing: "The cluster is not completely built, so no node can make one." });
+  if (cluster === null)
+    await confirm({ missing: "The cluster is not completely built, so no node can make a backup." });
   else await withLastBackup(run, cluster, true, confirm);
   return lacking;
 }
@@ -258,7 +259,8 @@ async function describeEnd(
     const verdict = `${name} is deleted. Its retired machines are kept, and still cost money.${kept}`;
     return { ok: true, verdict, next: [{ command: `/cluster delete-retired ${name}`, label: "Delete them, too" }] };
   }
-  if (kept === "") return { ok: true, verdict: `${name} is deleted. No machine is left, and no more costs arise.` };
+  if (kept === "")
+    return { ok: true, verdict: `${name} is deleted. No machine is left, and there are no further costs.` };
   const restore = { command: `/cluster restore ${name}`, label: "Restore it from its backups", isOptional: true };
   return {
     ok: true,

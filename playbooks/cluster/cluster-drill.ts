@@ -21,7 +21,7 @@ const input = clusterInput.extend({
     .describe("hard cuts the power of each active node instead of moving its role; region rehearses /failover region"),
   region: regionOption()
     .optional()
-    .describe("with the mode region: where to build the copy; by default, Nonet proposes a region")
+    .describe("in region mode: where to build the copy; by default, Nonet proposes a region")
     .meta({ examples: ["us-sea"] }),
 });
 

@@ -25,7 +25,7 @@ export const clusterGrow = playbook({
       .min(3)
       .max(20)
       .optional()
-      .describe("how many there will be; one more than now")
+      .describe("the new number of web servers, which is one more than now")
       .meta({ examples: [3] }),
   }),
   risk: "reversible",
@@ -35,7 +35,7 @@ export const clusterGrow = playbook({
   async plan(context, { cluster, count: wanted }) {
     const count = await findCount(context.services, cluster, wanted);
     const plan = await planScale(context, cluster, count);
-    const summary = compose`${plan.summary} It is temporary: Nonet deletes it without asking, in the daytime, once the others could have carried the load for ${formatDuration(quietMs)}.`;
+    const summary = compose`${plan.summary} The new server is temporary: Nonet deletes it without asking, in the daytime, once the other servers could have carried the load for ${formatDuration(quietMs)}.`;
     return { ...plan, summary, input: { cluster, count } };
   },
   run(run, { cluster, count }) {
@@ -55,7 +55,7 @@ async function findCount(services: Services, cluster: string, wanted: number | u
   throw new MistakeError({
     code: "no_growth",
     message: `${cluster} has ${now} web servers and grows by one at a time, and ${limit}.`,
-    hint: `To have ${count} for good, run ${command}.`,
+    hint: `To have ${count} web servers permanently, run ${command}.`,
     next: [{ command, label: command }],
   });
 }

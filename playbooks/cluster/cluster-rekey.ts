@@ -77,10 +77,13 @@ async function planRekey(context: PlanContext, cluster: Cluster, isCompromised: 
     losses: siteKeys.losses,
     ...((await context.services.clusters.generations.list(name)).length > 0 && {
       warnings: [
-        `Nonet can no longer log in to the retired machines afterwards: run /cluster export-retired ${name} first.`,
+        `Afterwards, Nonet can no longer log in to the retired machines, so run /cluster export-retired ${name} first.`,
       ],
     }),
-    ...addOutage(rollout, "Sites stay up, and old backups still open. The old keys and passwords stop working."),
+    ...addOutage(
+      rollout,
+      "Sites stay up, and old backups can still be decrypted. The old keys and passwords stop working.",
+    ),
     changes: rollout.changes,
   };
 }

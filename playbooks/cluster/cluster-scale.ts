@@ -14,7 +14,7 @@ import { scaleWebs } from "./steps/scale-webs.ts";
 export const scale = playbook({
   name: "scale",
   command: "cluster scale",
-  summary: "Change the number of web servers (also for a time), the Linode plan of a role, or the storage",
+  summary: "Change the number of web servers (even temporarily), the Linode plan of a role, or the storage",
   access: "operator",
   version: 3,
   input: z
@@ -26,7 +26,7 @@ export const scale = playbook({
         .meta({ examples: ["web"] }),
       count: WantedSize,
       for: LimitedDuration.optional().describe(
-        "how long the additional web servers stay, such as 3d; without it, for good",
+        "how long the additional web servers stay, such as 3d; by default, permanently",
       ),
     })
     .superRefine(({ role, count, for: duration }, context) => {

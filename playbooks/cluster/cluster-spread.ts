@@ -40,7 +40,7 @@ export const clusterSpread = playbook({
     return {
       impact: "None; no machine moves.",
       ...recreation,
-      summary: summary || "No changes: no further web server can be kept apart.",
+      summary: summary || "No changes: no more web servers can be placed on separate hosts.",
       explanation: [...(recreation?.explanation ?? []), ...describeGroupLimits(cluster.blueprint, webs)],
       changes: [...assignments, ...(recreation?.changes ?? [])],
     };
@@ -79,7 +79,10 @@ const assignWeb = (run: Run, { name, linodeId, region }: Node, group: string): P
   run.step({ name: `assign ${name}`, title: `Add ${name} to ${group}`, node: name }, async (context) => {
     await run.services.cloud.ensurePlacementGroup(group, region, context);
     await run.services.cloud.setPlacementGroup(linodeId, group, context);
-    return { sentence: `${name} stays on its host, and Linode keeps the other members off it.`, changed: 1 };
+    return {
+      sentence: `${name} stays on its host, and Linode keeps the group's other machines off that host.`,
+      changed: 1,
+    };
   });
 
 const describeRest = (run: Run, blueprint: Blueprint): Promise<string[]> =>

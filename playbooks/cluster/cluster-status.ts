@@ -50,7 +50,7 @@ export const status = playbook({
       ...describeBookings(found.booked),
       ...found.generations,
       ...(found.region.length > 0 ? [] : found.backups),
-      ...summarizeMissingSafeguards(found.missing).map((line) => `${line} nonet doctor says what to do.`),
+      ...summarizeMissingSafeguards(found.missing).map((line) => `${line} Run nonet doctor to see what to do.`),
     ];
     text.push(found.failovers.sentence);
     const isUnprotected = backedUpSites(cluster.blueprint).length > 0 && found.missing.includes("backups");
@@ -101,7 +101,7 @@ function describeWell(name: string, { drawing, drained, health, alerts: [worst, 
   const rejoins = drained.map((node) => ({ ...findWayOut("unused", name, node), isOptional: true }));
   if (worst === undefined) {
     return {
-      verdict: drained.length === 0 ? `${name} is healthy: ${up}.` : `${name} serves, but ${up}.`,
+      verdict: drained.length === 0 ? `${name} is healthy: ${up}.` : `${name} is serving visitors, but ${up}.`,
       lines: [],
       next: rejoins,
     };
@@ -109,7 +109,7 @@ function describeWell(name: string, { drawing, drained, health, alerts: [worst, 
   const isCritical = health.level === "critical";
   const repairs = isCritical && worst.next !== undefined ? [worst.next] : [];
   return {
-    verdict: `${name} serves and ${up}, but ${isCritical ? "a critical" : "an"} alert is open: ${worst.title}.`,
+    verdict: `${name} is serving visitors and ${up}, but ${isCritical ? "a critical" : "an"} alert is open: ${worst.title}.`,
     lines: describeAlerts(others),
     next: [...repairs, { command: `/watch status ${name}`, label: "Show the alerts" }, ...rejoins],
   };

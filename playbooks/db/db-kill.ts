@@ -19,7 +19,7 @@ const idHint = "the id of a session is a number from /db sessions";
 /** Ends one session, if it still does what the plan showed. */
 export const dbKill = playbook({
   name: "db kill",
-  summary: "End one database session; its open transaction is rolled back",
+  summary: "Terminate one database session; its open transaction is rolled back",
   access: "operator",
   input: clusterInput.extend({
     id: z.coerce
@@ -47,7 +47,7 @@ export const dbKill = playbook({
       mayWrite(session) && describePartialWrites(await queryFact(context, cluster, node, unprotectedTables));
     return {
       input: { ...input, node: node.name },
-      summary: `Ends session ${session.id} of ${describeClient(cluster, session)} on ${node.name}. For ${formatDuration(ageOf(session) * 1000)}: ${describeWork(session)}`,
+      summary: `Terminates session ${session.id} of ${describeClient(cluster, session)} on ${node.name}. For ${formatDuration(ageOf(session) * 1000)}: ${describeWork(session)}`,
       impact: `No outage expected. Its client gets an error${rollback ?? ""}.`,
       losses: mayWrite(session) ? [{ kind: "transaction", name: `what session ${session.id} has not committed` }] : [],
       warnings: listSentences(warning),
@@ -66,7 +66,7 @@ export const dbKill = playbook({
     const cluster = await loadCluster(run.services, input.cluster);
     const approved = run.coverage?.plan?.changes[0]?.changes[0]?.have;
     const verdict = await run.step(
-      { name: "kill", title: `End session ${input.id}`, value: z.string() },
+      { name: "kill", title: `Terminate session ${input.id}`, value: z.string() },
       async (context) => {
         const { node, sessions } = await readSessions(context, cluster, input.node);
         const session = sessions.find((one) => one.id === input.id && identify(one) === approved);
@@ -113,7 +113,8 @@ function identify({ user, host, transaction, query }: DatabaseSession): string {
   return query === null ? `${client}, idle` : `${client}, in query ${query.id}`;
 }
 
-const describeGone = (id: number): string => `Nothing was ended: session ${id} has finished that work by itself.`;
+const describeGone = (id: number): string =>
+  `Nothing was terminated: session ${id} has already finished its query or transaction.`;
 
 /** @throws OpsError `no_such_session` or `own_session` */
 function requireClient(
@@ -124,13 +125,13 @@ function requireClient(
 ): asserts session {
   if (session !== undefined && !isClusterUser(session.user)) return;
   const next = [{ command: `/db sessions ${cluster} ${node}`, label: "Show the sessions" }];
-  const hint = `/db sessions ${cluster} lists those that can be ended.`;
+  const hint = `/db sessions ${cluster} lists the sessions that can be terminated.`;
   throw new OpsError(
     session === undefined
       ? { code: "no_such_session", message: `${node} has no session ${id}.`, hint, next }
       : {
           code: "own_session",
-          message: `Session ${id} belongs to replication or to Nonet (${session.user}), and is never ended.`,
+          message: `Session ${id} belongs to replication or to Nonet (${session.user}), so Nonet never terminates it.`,
           hint,
           next,
         },

@@ -31,13 +31,13 @@ import type { ReturningNode } from "../steps/pair/returning-node.ts";
 /** Whatever has stopped the standby database or made it differ, this ends with equal copies. Its general means is a re-clone in place. */
 export const repairStandby = playbook({
   name: "repair standby",
-  summary: "Make the standby database replicate and equal the active one, with a new copy where that is needed",
+  summary: "Bring the standby database back in sync with the active one, with a new copy if needed",
   access: "operator",
   version: 2,
   input: clusterInput.extend({
     table: createTableOption(
       "site_shop.orders",
-      "a table that you know to differ; Nonet then copies without comparing first",
+      "a table that you know differs; Nonet then copies without comparing first",
     ),
   }),
   risk: "outage",
@@ -51,7 +51,7 @@ export const repairStandby = playbook({
       input.table === undefined ? standby.recloneReason : await nameKnownTable(context, cluster, input.table);
     if (known !== null) return planReclone(context, standby, known, comeback);
     if (comeback !== null || !standby.isReplicating) {
-      const restart = `Starts the replication of ${node.name}, and compares it with ${from.name}. If it needs a new copy, Nonet asks first.`;
+      const restart = `Starts the replication of ${node.name}, and compares it with ${from.name}. If a new copy of the data is needed, Nonet asks first.`;
       return {
         summary: joinSentences(comeback?.summary, restart),
         risk: "reversible",
@@ -100,8 +100,9 @@ async function planReclone(
 
 /** The reason for a re-clone that people give. @throws OpsError `no_such_table` */
 async function nameKnownTable(context: PlanContext, cluster: Cluster, table: string): Promise<string> {
-  if ((await listTables(context, cluster)).tables.map(formatName).includes(table)) return `you have named ${table}`;
-  const hint = `Without a table, /repair standby ${cluster.blueprint.name} finds those that differ.`;
+  if ((await listTables(context, cluster)).tables.map(formatName).includes(table))
+    return `you reported that ${table} differs`;
+  const hint = `To find the tables that differ, run /repair standby ${cluster.blueprint.name} without a table name.`;
   throw new OpsError({ code: "no_such_table", message: `Neither database has a table ${table}.`, hint });
 }
 
@@ -119,20 +120,28 @@ async function confirmEqual(
   details: Partial<HelpfulResult>,
 ): Promise<HelpfulResult> {
   const { name } = cluster.blueprint;
-  const doubt = await run.step({ name: "equal", title: "Verify that both are equal", value: z.string() }, async () => {
-    const last = await loadComparison(run.services, name);
-    const differing = last?.different.length ? [`these differ: ${nameTables(last.different)}`] : [];
-    const doubts = last?.standby === standby ? [...differing, ...explainUncompared(last)] : ["the roles have changed"];
-    const value = doubts.join("; ");
-    return { sentence: endSentence(value || "All tables, views, routines and events are equal"), value };
-  });
+  const doubt = await run.step(
+    { name: "equal", title: "Verify that both databases match", value: z.string() },
+    async () => {
+      const last = await loadComparison(run.services, name);
+      const differing = last?.different.length ? [`these differ: ${nameTables(last.different)}`] : [];
+      const doubts =
+        last?.standby === standby ? [...differing, ...explainUncompared(last)] : ["the roles have changed"];
+      const value = doubts.join("; ");
+      return { sentence: endSentence(value || "All tables, views, routines and events are equal"), value };
+    },
+  );
   if (doubt === "")
-    return { ...details, ok: true, verdict: `${standby} replicates, equals the active database, and can take over.` };
+    return {
+      ...details,
+      ok: true,
+      verdict: `${standby} is replicating, matches the active database, and can take over.`,
+    };
   const again = { ...findWayOut("unequal", name, standby), label: "Repair again" };
   return {
     ...details,
     ok: false,
-    verdict: endSentence(`${standby} is not known to be equal: ${doubt}`),
+    verdict: endSentence(`${standby} is not confirmed to match the active database: ${doubt}`),
     next: [again],
   };
 }

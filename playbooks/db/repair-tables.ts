@@ -30,8 +30,12 @@ export const repairTables = playbook({
     const cluster = await loadCluster(context.services, input.cluster);
     const { node, keyless, outdated } = await findTables(context, cluster, input.table);
     if (keyless.length + outdated.length === 0 && input.table !== undefined && context.isAgain !== true) {
-      const hint = `/repair tables ${input.cluster} shows those that have none.`;
-      throw new OpsError({ code: "no_such_table", message: `${input.table} has a key, or does not exist.`, hint });
+      const hint = `/repair tables ${input.cluster} shows the tables that have no primary key.`;
+      throw new OpsError({
+        code: "no_such_table",
+        message: `${input.table} already has a key, or does not exist.`,
+        hint,
+      });
     }
     const bare = keyless.filter(({ obstacle }) => obstacle === null);
     const tables = [...bare, ...outdated];
@@ -43,10 +47,10 @@ export const repairTables = playbook({
         bare.length > 0 &&
           `Adds the key nonet_row to ${nameSome(bare.map(formatTableName))}. SELECT * and INSERT do not see it.`,
         outdated.length > 0 &&
-          `Converts the key nonet_row of ${nameSome(outdated.map(formatTableName))}, so that applications can add a primary key of their own. That rarely needs a copy.`,
+          `Converts the key nonet_row of ${nameSome(outdated.map(formatTableName))}, so that applications can add a primary key of their own. This rarely requires copying a table.`,
         describeLeft(keyless),
       ),
-      impact: `Writes to each table wait while it is copied; the largest has ${formatSize(largest.bytes)}. A takeover would wait until the standby has done the same.`,
+      impact: `Writes to each table wait while it is copied; the largest is ${formatSize(largest.bytes)}. A takeover would wait until the standby has done the same.`,
       changes: tables.map((table) => ({
         node: node.name,
         operation: tableKey.name,
@@ -81,7 +85,7 @@ async function findTables(context: PlanContext, cluster: Cluster, only: string |
     throw new OpsError({
       code: "no_writer",
       node: node.name,
-      message: "It is the active database, but read-only.",
+      message: "This node is the active database, but it is read-only.",
       hint,
     });
   }
@@ -128,7 +132,7 @@ function addKey(run: Run, cluster: Cluster, table: TableName, index: number): Pr
         ...failure,
         message: `MariaDB did not add a key to ${name}.`,
         state: `Its rows are unchanged; ${pluralize(index, "table")} got a key before it.`,
-        hint: `If it timed out on a lock, /db sessions ${cluster.blueprint.name} shows who uses the table. Run the command again; it continues here.`,
+        hint: `If it timed out on a lock, /db sessions ${cluster.blueprint.name} shows who uses the table. Run the command again; it continues with this table.`,
       });
     });
     requireCaughtUp(
@@ -137,6 +141,6 @@ function addKey(run: Run, cluster: Cluster, table: TableName, index: number): Pr
       await waitUntilApplied(context, cluster, standby),
       `${name} has its key on ${node.name}.`,
     );
-    return { sentence: "Both databases have it.", changed: changed.length };
+    return { sentence: "Both databases have the key.", changed: changed.length };
   });
 }

@@ -47,12 +47,12 @@ export const clusterDeleteRetired = playbook({
         `Deletes ${pluralize(machines.length, "machine")} that ${name} does not use${regions.length === 0 ? "" : `, in ${joinWithAnd(regions)}`}.`,
         hasMachines && `The live cluster in ${live.regions.cluster} is not touched.`,
       ),
-      impact: `None for visitors. Whoever still has an old address of ${name} no longer gets an answer.`,
+      impact: `None for visitors. Anyone who still uses an old address of ${name} will no longer get an answer.`,
       warnings: listSentences(
         unexported.length > 0 &&
-          `They have the only copy of what was written after their last backup. /cluster export-retired ${name} saves it.`,
+          `These machines hold the only copy of what was written after their last backup. /cluster export-retired ${name} saves it.`,
         unrestored.length > 0 &&
-          `They may have the only copy of data of ${joinWithAnd(unrestored)}, which the backups did not bring back. No export has those.`,
+          `These machines may hold the only copy of data of ${joinWithAnd(unrestored)}, which the backups did not restore. No export includes that data.`,
       ),
       losses: listLosses(generations, unexported),
       omitsAddressWarning: true,
@@ -125,5 +125,5 @@ const unfinishedError = (name: string): OpsError =>
   new OpsError({
     code: "restore_unfinished",
     message: `The sites of ${name} are not restored and checked on its new machines yet, so the old ones may still be needed.`,
-    hint: `/failover region ${name} finishes that.`,
+    hint: `Run /failover region ${name} to finish the restore.`,
   });

@@ -25,8 +25,8 @@ export const clusterExportRetired = playbook({
         compose`${joinWithAnd(listDataLabels(old))} in ${old.blueprint.regions.cluster} wrote after ${asExactTime(Math.min(point.databases, point.files) * 1000)}`,
     );
     return {
-      summary: compose`Saves on the live ${keeper.name} (${keeper.label}) what the retired machines ${joinWithAnd(origins)}: transactions as SQL, and changed files. Nothing is merged into the sites.`,
-      explanation: ["Old database and storage nodes that have not heard of their retirement yet are retired first."],
+      summary: compose`Saves what the retired machines ${joinWithAnd(origins)}. The transactions (as SQL) and the changed files are stored on the live ${keeper.name} (${keeper.label}). Nothing is merged into the sites.`,
+      explanation: ["Nonet first retires any old database and storage nodes that it could not reach earlier."],
       changes: retired.map(({ number }) => ({
         node: keeper.name,
         operation: "export",
@@ -74,7 +74,7 @@ function describeExports(cluster: Cluster, exports: readonly GenerationExport[])
   }
   return {
     ok: true,
-    verdict: `${keeper.name} has all that the retired machines of ${name} wrote after their last backup. Nothing was merged.`,
+    verdict: `${keeper.name} now has everything that the retired machines of ${name} wrote after their last backup. Nothing was merged.`,
     ...details,
     next: [{ label: "Delete the retired machines", command: `/cluster delete-retired ${name}`, isOptional: true }],
   };

@@ -54,10 +54,10 @@ type Move = z.infer<typeof Move>;
 function beginMove(run: Run, name: string, region: string | undefined): Promise<Move | null> {
   return run.step({ name: "successor", title: "Name the new machines", value: Move.nullable() }, async (context) => {
     if (await isHalfMoved(run.services, name, region))
-      return { sentence: "They have taken over already.", value: null };
+      return { sentence: "The new machines have already taken over.", value: null };
     const old = await loadAppliedCluster(run.services, name);
     const { blueprint: next, abandoned } = await findSuccessor(context, old, region);
-    const sentence = `They are generation ${next.generation} of ${name}, in ${next.regions.cluster}.`;
+    const sentence = `The new machines are generation ${next.generation} of ${name}, in ${next.regions.cluster}.`;
     return { sentence, value: { old, next, abandoned: abandoned?.blueprint ?? null } };
   });
 }
@@ -68,7 +68,7 @@ async function buildSuccessor(run: Run, { old, next, abandoned }: Move): Promise
     if (abandoned !== null) await deleteGeneration(run, abandoned);
     await run.step({ name: "register", title: "Record the new machines" }, async (context) => {
       await registerGeneration(context, "next", next);
-      return { sentence: "Nonet knows of them before they exist." };
+      return { sentence: "Nonet has recorded the machines before creating them." };
     });
     const cluster = await createGeneration(run, next, "optional");
     await addBucketKeys(run, name);
@@ -78,10 +78,10 @@ async function buildSuccessor(run: Run, { old, next, abandoned }: Move): Promise
     const failure = toFailure(error);
     throw new OpsError({
       ...failure,
-      state: `The machines in ${regions.cluster} are as they were, and still are ${name}. New ones cost money.`,
+      state: `The machines in ${regions.cluster} are unchanged, and ${name} still uses them. Any new machines cost money.`,
       hint: joinSentences(
-        `/failover region ${name} continues, and with another region it starts over there.`,
-        `/cluster delete-retired ${name} gives up, and deletes the new machines.`,
+        `/failover region ${name} resumes the move. If you name another region, the move starts over there.`,
+        `/cluster delete-retired ${name} abandons the move and deletes the new machines.`,
       ),
     });
   }
@@ -92,7 +92,7 @@ async function buildSuccessor(run: Run, { old, next, abandoned }: Move): Promise
 function promote(run: Run, old: Cluster, next: Blueprint, done: HandOver): Promise<void> {
   const { clusters, vault } = run.services;
   const { name } = next;
-  return run.step({ name: "promote", title: "Make the new machines the cluster" }, async () => {
+  return run.step({ name: "promote", title: "Switch the cluster to the new machines" }, async () => {
     const successor = await findGeneration(run.services, next);
     const inventory = await clusters.inventory(name);
     if (successor !== undefined && inventory !== undefined) {

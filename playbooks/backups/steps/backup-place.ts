@@ -124,7 +124,7 @@ export const otherBackupsError = (name: string, place: string, wanted: string): 
     message: `${name} has its backups in ${place}, not in ${wanted}.`,
     state,
     hint:
-      `To keep using them, run /backup enable ${name}; where “backup” in nonet.yaml names another place, correct it first. ` +
+      `To keep using them, run /backup enable ${name}. If “backup” in nonet.yaml names another location, correct it first. ` +
       `To leave them behind and begin new ones at Linode, run /backup disable ${name}, then /backup enable ${name} with a region.`,
   });
 
@@ -165,7 +165,7 @@ export function readCredentials(name: string, file: Secret<string> | null): Stor
 
   throw new OpsError({
     code: "bad_config",
-    message: `The file that “backup.credentials” of ${name} names has no key.`,
+    message: `The “backup.credentials” file of ${name} contains no key.`,
     state,
     hint: "Write two lines into it: aws_access_key_id=… and aws_secret_access_key=…. Then reload Nonet.",
   });

@@ -77,7 +77,7 @@ async function planStart(context: PlanContext, blueprint: Blueprint): Promise<Pl
       joinSentences(
         describeBackups(place, lock),
         isAtLinode &&
-          "Backups cannot move later: for another region or a bucket of your own, set “backup” in nonet.yaml first.",
+          "Backups cannot be moved later. To use another region or your own bucket, set “backup” in nonet.yaml first.",
       ),
     ],
     storageUsd: isAtLinode ? storageUsd : 0,
@@ -123,14 +123,17 @@ function compareWithFile(blueprint: Blueprint, access: BackupAccess): PlannedBac
   if (!wantsBackups(blueprint))
     return {
       ...nothing,
-      summary: `Backups stay on, although nonet.yaml declines them; /backup disable ${name} stops them.`,
+      summary: `Backups stay on, although nonet.yaml opts out of them; /backup disable ${name} stops them.`,
     };
 
   const have = access.region ?? `${access.endpoint}/${access.buckets.databases.bucket}`;
   const want =
     backup?.endpoint === undefined ? backup?.region : `${backup.endpoint.replace(/\/+$/, "")}/${backup.bucket}`;
   if (want === undefined || want === have) return nothing;
-  return { ...nothing, warnings: [`Backups stay in ${have}, although nonet.yaml names ${want}: they cannot move.`] };
+  return {
+    ...nothing,
+    warnings: [`Backups stay in ${have}, although nonet.yaml names ${want}, because backups cannot be moved.`],
+  };
 }
 
 /** Switches backups on if the approved plan has that. Returns notes for the user; none if it has not. */
@@ -145,7 +148,7 @@ export async function switchOnPlannedBackups(run: Run, cluster: Cluster): Promis
     throw new OpsError({
       code: error.code,
       message: error.message,
-      state: "The nodes are set up, but the backups are not, and the build has not made its last checks.",
+      state: "The nodes are set up, but the backups are not, and the build has not run its final checks.",
       hint: joinSentences(error.hint, describeHowToDecline(cluster.blueprint.name)),
       cause: error,
     });

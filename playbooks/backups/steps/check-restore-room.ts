@@ -34,8 +34,8 @@ export async function checkRestoreRoom(context: PlanContext, cluster: Cluster, s
   throw new OpsError({
     code: "no_room",
     node: node.name,
-    message: `Not enough disk space for a further version of ${scope.site}: ${formatSize(need)} required, ${formatSize(free)} free.`,
+    message: `Not enough disk space for another version of ${scope.site}: ${formatSize(need)} required, ${formatSize(free)} free.`,
     state: "Nothing was changed.",
-    hint: `Enlarge it with /cluster scale ${cluster.blueprint.name} ${node.role} ${node.role === "nfs" ? "SIZE" : "PLAN"}, then run the command again.`,
+    hint: `Enlarge the disk with /cluster scale ${cluster.blueprint.name} ${node.role} ${node.role === "nfs" ? "SIZE" : "PLAN"}, then run the command again.`,
   });
 }

@@ -27,8 +27,8 @@ export async function describeInexactFiles(
   const found = await observeValue(context, () => readFact(context, cluster, storage, fact, compareMs));
   if (!found.known) {
     return (
-      "Nonet could not compare the backups of the files: " +
-      "one that changed shortly before and after that second may come back in an older state."
+      "Nonet could not compare the file backups. " +
+      "A file that changed both shortly before and after the restore point may be restored in an older state."
     );
   }
 
@@ -37,10 +37,10 @@ export async function describeInexactFiles(
     backup === null ? "the next backup" : `the backup of ${formatMoment({ ...moment, at: backup * 1000 })}`;
   return joinSentences(
     uncertain.count > 0 &&
-      `${pluralize(uncertain.count, "file")} may not come back exactly, ` +
+      `${pluralize(uncertain.count, "file")} may not be restored exactly, ` +
         `because changes around that time fell between two backups. Taken from ${source}: ${listPaths(uncertain)}.`,
     leftOut.count > 0 &&
-      `New scripts and hidden files that may be younger than that second are left out: ${listPaths(leftOut)}.`,
+      `New scripts and hidden files that may be newer than the restore point are left out: ${listPaths(leftOut)}.`,
   );
 }
 

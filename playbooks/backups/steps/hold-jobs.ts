@@ -51,7 +51,7 @@ function extendHold(site: string, earlier: readonly JobHold[], enabled: readonly
 
 /** Before any database is loaded. `settleJobs` ends it. */
 export function holdAllEvents(run: Run, cluster: Cluster): Promise<void> {
-  return run.step({ name: "hold events", title: "Hold the events of databases" }, async (context) => {
+  return run.step({ name: "hold events", title: "Put database events on hold" }, async (context) => {
     const db = await requireActive(context, cluster, "db");
     const changed = await change(context, cluster, db, [desiredItem(eventScheduler, { isOn: false })]);
     return { sentence: "They wait until the restored data is checked.", changed };
@@ -60,7 +60,7 @@ export function holdAllEvents(run: Run, cluster: Cluster): Promise<void> {
 
 /** After the files are restored, and before any web server has its jobs. `settleJobs` ends it. */
 export function holdAllJobs(run: Run, cluster: Cluster): Promise<void> {
-  return run.step({ name: "hold jobs", title: "Hold the jobs and workers of sites" }, async (context) => {
+  return run.step({ name: "hold jobs", title: "Put the sites' jobs and workers on hold" }, async (context) => {
     const items = cluster.blueprint.sites.map(({ name }) => holdItem(name, "restore", []));
     const changed = await change(context, cluster, await requireActive(context, cluster, "nfs"), items);
     return { sentence: "They wait until the restored data is checked.", changed };
@@ -97,7 +97,7 @@ export function settleJobs(run: Run, cluster: Cluster, failed: readonly string[]
     changed += await change(context, cluster, db, [desiredItem(eventScheduler, { isOn: true })]);
     changed += await change(context, cluster, nfs, released);
     const waiting = holds.map(({ site }) => site);
-    return { sentence: waiting.length === 0 ? "Done." : `Those of ${joinWithAnd(waiting)} wait.`, changed };
+    return { sentence: waiting.length === 0 ? "Done." : `The jobs of ${joinWithAnd(waiting)} stay on hold.`, changed };
   });
 }
 
@@ -115,7 +115,7 @@ export async function holdJobs(context: PlanContext, cluster: Cluster, site: str
 export async function holdNewEvents(run: Run, cluster: Cluster, site: string): Promise<void> {
   if (!isEndless(cluster.blueprint.pauses?.[site])) return;
   await run.step({ name: "hold new events", title: `Hold the database events of ${site}` }, async (context) => ({
-    sentence: "They wait until its pause is ended.",
+    sentence: "The events stay on hold until the site is resumed.",
     changed: await holdJobs(context, cluster, site),
   }));
 }

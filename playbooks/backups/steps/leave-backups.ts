@@ -30,7 +30,7 @@ export async function describeDistantBackups(
     if (rate(nearest) >= rate(region)) return [];
     return [
       `${crossing} To begin new backups in ${nearest}, run /backup disable ${name}, then /backup enable ${name} ${nearest}. ` +
-        `To keep these, set “backup.region” to ${region} in nonet.yaml.`,
+        `To keep the existing backups, set “backup.region” to ${region} in nonet.yaml.`,
     ];
   });
   return found.known ? found.value : [];
@@ -45,7 +45,7 @@ export function planLeftBackups({ region, endpoint, buckets }: IdleBackups) {
     losses: [{ kind: "copy", name: `all restore points so far, which are in ${place}` }],
     warnings: [
       "Nonet can restore nothing until the first new backups are done. The new buckets need a new recovery sheet.",
-      `${names} stay in ${place} and cost money until you delete them, which their locks prevent for up to ${lockDays} days. Only the present recovery sheet opens them.`,
+      `${names} stay in ${place} and cost money until you delete them, which their locks prevent for up to ${lockDays} days. Only the current recovery sheet can decrypt them.`,
     ],
   } satisfies Partial<PlanDetails>;
 }

@@ -35,8 +35,8 @@ async function tryKey(context: PlanContext, name: string, { endpoint, buckets }:
     const { code, message } = toFailure(error);
     throw new OpsError({
       code,
-      message: `The new key in the file that “backup.credentials” of ${name} names does not work. ${message}`,
-      state: "Backups go on with the old key.",
+      message: `The new key in the “backup.credentials” file of ${name} does not work. ${message}`,
+      state: "Backups continue with the old key.",
       hint: "Correct that file, reload Nonet, and run the command again.",
       cause: error,
     });
@@ -70,7 +70,7 @@ export async function installBucketKey(run: Run, cluster: Cluster): Promise<numb
     if (fingerprint(found.renewed.buckets.databases) !== planned)
       return { sentence: "The key has changed again since the plan, so it is left to the next build." };
     await run.services.vault.backups.save(cluster.blueprint.name, found.renewed);
-    return { sentence: "The storage accepts it.", changed: 1 };
+    return { sentence: "The object storage accepts the new key.", changed: 1 };
   });
   await updateBackups(run, cluster, "new bucket key", "Install the key of the bucket");
   return 1;

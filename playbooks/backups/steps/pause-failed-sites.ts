@@ -23,7 +23,7 @@ export const untilResumed = (now: number): number => Math.ceil(now / 1000) + pau
  * @param found the ends of the pauses that the old balancers had; those that an earlier release has set are not stored
  */
 export async function keepPauses(run: Run, cluster: Cluster, found: Readonly<Record<string, number>> = {}) {
-  const step = { name: "stored pauses", title: "Look for pauses", value: z.array(z.string()) };
+  const step = { name: "stored pauses", title: "Look for paused sites", value: z.array(z.string()) };
   const stored = await run.step(step, () => {
     const value = listPausedKeys(cluster.blueprint, run.services.clock.now());
     return Promise.resolve({ sentence: `The blueprint has ${pluralize(value.length, "pause")}.`, value });
@@ -31,7 +31,7 @@ export async function keepPauses(run: Run, cluster: Cluster, found: Readonly<Rec
   const others = Object.entries(found)
     .filter(([key]) => !stored.includes(key))
     .map(([key, until]) => [key, { until }] as const);
-  if (others.length > 0) await pauseSites(withStepSuffix(run, " kept"), cluster, "Keep the pauses", others);
+  if (others.length > 0) await pauseSites(withStepSuffix(run, " kept"), cluster, "Keep paused sites paused", others);
   return [...stored, ...others.map(([key]) => key)];
 }
 
@@ -56,7 +56,10 @@ export async function pauseFailedSites(
 
   const until = await run.step({ name: "pause end", title: "Set the end of the pause", value: z.int() }, () => {
     const value = untilResumed(run.services.clock.now());
-    return Promise.resolve({ sentence: compose`${asDateTime(value * 1000)}, unless it is ended before.`, value });
+    return Promise.resolve({
+      sentence: compose`${asDateTime(value * 1000)}, unless the pause is ended earlier.`,
+      value,
+    });
   });
 
   const pauses = sites.map(({ key }) => {

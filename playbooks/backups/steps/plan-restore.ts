@@ -38,7 +38,7 @@ export interface RestoreRequest {
 export function parseRestoreTime(text: string, now: number): number {
   const parsed = readSaidMoment(text);
   if (parsed.kind === "release")
-    throw badTime("Each site has releases of its own, so a release does not identify a time for the whole cluster.");
+    throw badTime("Each site has its own releases, so a release does not identify a time for the whole cluster.");
   return Math.floor(findMoment(parsed, now).at / 1000);
 }
 
@@ -183,7 +183,7 @@ function checkMachines(
     message: `${name} still has machines at Linode: ${existing}.`,
     state: "Nothing was changed, because a restore would overwrite their data.",
     hint:
-      `/cluster build ${name} repairs them, and /failover region ${name} moves the sites elsewhere and keeps them. ` +
+      `/cluster build ${name} repairs them, and /failover region ${name} moves the sites elsewhere and keeps the machines. ` +
       `If their data is no longer needed, delete them with /cluster destroy ${name}, then restore the cluster.`,
   });
 }

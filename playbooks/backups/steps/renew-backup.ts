@@ -16,8 +16,12 @@ export function renewDatabaseBackup(run: Run, cluster: Cluster): Promise<string>
   return run.step({ name: "renew backup", title: "Back up the databases", value: z.string() }, async (context) => {
     if (!(await isBackedUp(context, cluster.blueprint.name))) return { sentence: "Backups are off.", value: "" };
     const made = await observeValue(context, () => copyDatabases(context, cluster, run.id));
-    if (made.known) return { sentence: "Restores to any later time have the new rows.", value: "", changed: 1 };
-    return { sentence: made.why, value: "The backup has failed, so restores have the old rows until the next one." };
+    if (made.known)
+      return { sentence: "A restore to any later time will include the new rows.", value: "", changed: 1 };
+    return {
+      sentence: made.why,
+      value: "The backup failed, so until the next backup, a restore would bring back the old rows.",
+    };
   });
 }
 

@@ -61,7 +61,7 @@ function convergeCopy(
       });
     const result = await converge().catch(async (error: unknown) => {
       if (node.role !== "db" || !lacksRestorePoint(error)) throw error;
-      context.report("A binary log in the backups is damaged. Backing up that of the other database.");
+      context.report("A binary log in the backups is damaged. Backing up the other database's binary log.");
       await runBackupJob(context, cluster, "databases", { until: copy.moment, id: `${run.id}-gap` });
       return converge();
     });

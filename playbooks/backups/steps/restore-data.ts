@@ -91,7 +91,7 @@ async function convergeData(context: PlanContext, cluster: Cluster, node: Node, 
     return await convergeNode(context, cluster, node, item, watchedDeadlineMs);
   } catch (error) {
     const failure = explainRestoreFailure(error, {
-      state: "The machines are built and serve no site yet. The restore continues on them.",
+      state: "The machines are built, but do not serve any site yet. The restore continues on them.",
       formatCommand: (time) => `/cluster restore ${name} time="${time}"`,
     });
     if (lacksRestorePoint(failure)) await allowOtherTime(context, name);

@@ -21,7 +21,7 @@ export function explainRestoreFailure(error: unknown, { state, formatCommand }: 
   const cause = { message, state, ...(node !== undefined && { node }) };
   const nearest = /^nearest: ([\d ]+)$/m.exec(output)?.[1]?.split(" ");
   if (nearest === undefined) {
-    const hint = "Remove the cause, then give the same command again.";
+    const hint = "Fix the cause, then run the same command again.";
     return new OpsError({ ...cause, code, hint, ...(lines.length > 1 && { output }) });
   }
 

@@ -45,7 +45,8 @@ export function readRestoreReport(run: Run, cluster: Cluster, nodes: RestoringNo
     const reports = await collectReports(context, cluster, nodes);
     const value = reports.filter(({ problem, note }) => problem !== null || note !== null);
     const failed = value.filter(({ problem }) => problem !== null).map(({ name }) => name);
-    const sentence = failed.length === 0 ? "All data came back." : `Data of ${joinWithAnd(failed)} did not come back.`;
+    const sentence =
+      failed.length === 0 ? "All data was restored." : `Data of ${joinWithAnd(failed)} was not restored.`;
     return { sentence, value };
   });
 }
@@ -115,7 +116,7 @@ export function describeUnknownEvents({ name, unknownEvents }: Pick<LoadedDataba
   if (unknownEvents.length === 0) return "";
   const events = joinWithAnd(unknownEvents);
   return joinSentences(
-    `These events of ${name} are disabled, because the backup does not tell whether they were enabled: ${events}.`,
+    `These events of ${name} are disabled, because the backup does not record whether they were enabled: ${events}.`,
     "Enable those that should run with ALTER EVENT … ENABLE.",
   );
 }

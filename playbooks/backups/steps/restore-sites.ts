@@ -135,10 +135,10 @@ function addRetirement(result: HelpfulResult, predecessor: Generation, unretired
   const { unrestored = [] } = predecessor;
   const text = joinLines(
     result.text,
-    unrestored.length > 0 && `What is missing of ${joinWithAnd(unrestored)} may be on the old machines only.`,
+    unrestored.length > 0 && `The missing data of ${joinWithAnd(unrestored)} may exist only on the old machines.`,
     isFullyBackedUp(predecessor)
       ? unrestored.length === 0 && `No row or file was lost: the old machines accepted no write after the last backup.`
-      : `Later writes are only on the old machines. Nonet offers their export once ${regions.cluster} answers.`,
+      : `Later writes are only on the old machines. Nonet will offer to export those writes once ${regions.cluster} answers.`,
     unretired.length > 0 && `Nonet retires ${nameSome(unretired)} as soon as they answer.`,
     `The old machines are billed until you run /cluster delete-retired ${name}.`,
   );
@@ -282,19 +282,20 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
     ...reports.map((report) => describeReport(cluster, report)),
     ...visits.map(
       ({ site, hasInstaller }) =>
-        hasInstaller && `${site} redirects to its installer, so it is closed; /site link ${name} ${site} leads in.`,
+        hasInstaller &&
+        `${site} redirects to its installer, so it is closed to visitors. Get an access link with /site link ${name} ${site}.`,
     ),
     ...visits.map(
       ({ site, isPaused }) =>
         isPaused &&
         paused.sites.every((one) => one.name !== site) &&
-        `${site} is still paused; /site resume ${name} ${site} ends that.`,
+        `${site} is still paused. To resume it, run /site resume ${name} ${site}.`,
     ),
     paused.missed,
     files,
     returnedRecords,
     domains.switched.length > 0 &&
-      `Nonet has switched ${nameSome(domains.switched)} at Linode. Visitors may get the old address until the TTL has passed.`,
+      `Nonet has switched the DNS records of ${nameSome(domains.switched)} at Linode. Visitors may get the old address until the TTL expires.`,
     domains.advice || `The public address is ${cluster.floating.lb.address}. You need not change any DNS record.`,
   );
   const doubts = joinSentences(...problems, describeDomainsLeft(domains));
@@ -325,10 +326,10 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
 
 /** The sites were visited at the cluster's address, so those checks say nothing about DNS. Empty if no record is left to people. */
 function describeDomainsLeft({ left, stale }: SwitchedDomains): string {
-  if (stale !== null) return `Not all visitors arrive yet, because ${stale}.`;
+  if (stale !== null) return `Not all visitors reach the cluster yet, because ${stale}.`;
   return left.length === 0
     ? ""
-    : `Nonet cannot confirm that DNS leads visitors of ${nameSome(left)} to the new address.`;
+    : `Nonet cannot confirm that DNS sends visitors of ${nameSome(left)} to the new address.`;
 }
 
 /** The name by which users know the site of a report. */
@@ -344,7 +345,7 @@ function describeReport(cluster: Cluster, report: SiteReport): string {
 function adviseOn(cluster: Cluster, report: SiteReport): string {
   const { name, sites } = cluster.blueprint;
   const site = nameSite(cluster, report);
-  if (!report.affectsVisitors) return "No visitor gets this database, and the backups still have it.";
+  if (!report.affectsVisitors) return "This database does not serve visitors, and it is still in the backups.";
 
   const resume = `/site resume ${name} ${site}`;
   if (sites.some((hosted) => hosted.name === report.name)) {
@@ -393,6 +394,6 @@ export function visitSites(run: Run, cluster: Cluster, paused: readonly ServedSi
       return { site: site.name, answer: describeAnswer(answer), isFine: isWell(answer), isPaused, hasInstaller };
     });
     const fine = value.filter(({ isFine }) => isFine);
-    return { sentence: `${fine.length} of ${pluralize(visited.length, "site")} answered well.`, value };
+    return { sentence: `${fine.length} of ${pluralize(visited.length, "site")} answered correctly.`, value };
   });
 }

@@ -41,7 +41,7 @@ function generateKeys(run: Run, name: string): Promise<boolean> {
 
     const sentence =
       region === null
-        ? `Generated a new backup password. To rotate the key of your own bucket, write a new one into the file that “backup.credentials” names, reload Nonet, and run /cluster build ${name}.`
+        ? `Generated a new backup password. To rotate the key of your own bucket, write a new key into the “backup.credentials” file, reload Nonet, and run /cluster build ${name}.`
         : "Generated new backup keys; the old ones stay valid until no node needs them.";
     return { sentence, value: true, changed: 1 };
   });
@@ -74,7 +74,7 @@ export function addBucketKeys(run: Run, name: string): Promise<void> {
       await useNewStorageKey(clock, context, () => Array.fromAsync(storage.listVersions(key.bucket, "keys/", context)));
     }
     await vault.backups.save(name, { ...access, buckets });
-    return { sentence: "Only the new machines get them.", changed: 1 };
+    return { sentence: "Only the new machines get the new keys.", changed: 1 };
   });
 }
 

@@ -23,7 +23,7 @@ export interface BackupChoice {
 
 /** Akamai TechDocs, "Object Storage pricing". */
 export const storageUsd = 5;
-export const storagePrice = `Linode's object storage costs $${storageUsd} a month for the whole account with 250 GB, and $0.02 for each GB more`;
+export const storagePrice = `Linode's object storage costs $${storageUsd} a month for the whole account, including 250 GB, plus $0.02 for each extra GB`;
 
 /** The nodes that store something in the backups. */
 export const backupNodes = (cluster: Cluster): Node[] => [...nodesWith(cluster, "db"), ...nodesWith(cluster, "nfs")];

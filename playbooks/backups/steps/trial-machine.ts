@@ -97,7 +97,7 @@ async function listTrialRegions(
     message: `Cannot create a machine for the restore test: ${obstacles}.`,
     state: "Nothing was changed.",
     hint:
-      "Ask Linode's support to open the region. Until then, test the backups by restoring single sites: " +
+      "Ask Linode's support to enable the region for your account. Until then, test the backups by restoring single sites: " +
       "/site restore.",
   });
 }
@@ -210,7 +210,7 @@ export async function describeTrialMachines(context: PlanContext, cluster: strin
   return found.value.map(
     ({ label, id, type }) =>
       `${label} (Linode ${id}, ${type}) was created for a restore test and costs money. ` +
-      `If no test is running, the next one deletes it: /backup test ${cluster}`,
+      `If no test is running, the next test will delete it: /backup test ${cluster}`,
   );
 }
 

@@ -105,6 +105,6 @@ function rethrowAsLocked(error: unknown): never {
     state: "Some deleted objects may already be recovered. No backup data is lost.",
     hint:
       "The versions that overwrote objects are locked for 35 days. Copy the bucket's earlier state into a new one: " +
-      "rclone copy --s3-version-at TIME, with the time in /backup status.",
+      "rclone copy --s3-version-at TIME, with the time that /backup status shows.",
   });
 }

@@ -94,6 +94,6 @@ const redirectOf = ({ location }: SiteAnswer) => location?.replace(/[?#].*$/, ""
 
 function describeComparison(sites: ComparedSites): string {
   const failed = sites.filter(({ problem }) => problem !== null);
-  if (failed.length === 0) return `${pluralize(sites.length, "site")} answered as in the cluster.`;
+  if (failed.length === 0) return `${pluralize(sites.length, "site")} answered the same as in the live cluster.`;
   return failed.map(({ name, problem }) => `${name}: ${problem}`).join(" ");
 }

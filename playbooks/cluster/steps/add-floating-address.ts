@@ -37,7 +37,8 @@ export async function addFloatingAddress(
   const step = { name: "ask for address", title: "Ask for the floating address", value: Request };
   const { granted, advice } = await run.step(step, async (context) => {
     const value = await requestAddress(context, cluster);
-    const sentence = value.granted === null ? value.advice : `Both load balancers may have ${value.granted.address}.`;
+    const sentence =
+      value.granted === null ? value.advice : `Both load balancers are allowed to use ${value.granted.address}.`;
     return { sentence, value };
   });
   if (granted === null) return { cluster: null, advice };
@@ -57,7 +58,8 @@ async function requestAddress(context: PlanContext, cluster: Cluster): Promise<z
     advice: `There is still no floating address, so lb2 cannot take over. ${why}, run /cluster build ${blueprint.name} again.`,
   });
   const drained = nodesWith(cluster, "lb").find(isDrained);
-  if (drained !== undefined) return refuse(`Adding one needs both load balancers. Once ${drained.name} is rejoined`);
+  if (drained !== undefined)
+    return refuse(`Adding the address requires both load balancers. Once ${drained.name} is rejoined`);
   try {
     const granted = await allocateAddress(context, blueprint);
     await shareAddress(context, blueprint, granted.address);
@@ -104,6 +106,6 @@ async function announceAddress(run: Run, cluster: Cluster): Promise<void> {
   );
   await run.parallel(balancers, (lb) => {
     const stages = asProcedure(nrpeStages(cluster, lb, secrets));
-    return convergeStep(run, cluster, lb, nodeStep(lb, "watch address", "Monitor the announcement"), stages);
+    return convergeStep(run, cluster, lb, nodeStep(lb, "watch address", "Monitor the BGP announcement"), stages);
   });
 }

@@ -53,8 +53,9 @@ export function createCapacityResult(input: CapacityInput): HelpfulResult {
 }
 
 function describeImpact({ kind, share }: ResourcePeak): string {
-  if (share > 1 && kind !== "slow queries") return "Too small: at its peak, visitors are turned away.";
-  if (share >= saturatedShare) return "At its limit: at its peak, visitors wait.";
+  if (share > 1 && kind !== "slow queries")
+    return "The cluster is too small: at peak traffic, visitors are turned away.";
+  if (share >= saturatedShare) return "The cluster is at its limit: at peak traffic, visitors have to wait.";
   return `Large enough for all visitors${share > comfortableShare ? ", with little to spare" : ""}.`;
 }
 
@@ -62,7 +63,7 @@ function describePeak({ blueprint, capacity: { basis, measuredMs, factor, peaks 
   const [peak] = peaks;
   if (listSiteNames(blueprint).length === 0) return `${blueprint.name} has no site yet, so no traffic is measured.`;
   if (basis === "little_traffic")
-    return `There was too little traffic to tell what runs out first: that needs ${leastRequests} requests in a minute.`;
+    return `There was too little traffic to tell what runs out first: that requires at least ${leastRequests} requests in a minute.`;
   if (basis === "little_history" || peak === undefined) {
     const measured = measuredMs === 0 ? "none" : `only ${formatDuration(measuredMs)}`;
     return `There is too little history to tell what runs out first: monitoring has measured ${measured} of this period.`;
@@ -70,8 +71,8 @@ function describePeak({ blueprint, capacity: { basis, measuredMs, factor, peaks 
   const use = `At ${namePeak(Date.parse(peak.at), now)}, ${describeUse(peak)}`;
   if (factor === null) return `${use}.`;
   if (factor === 1) return `${use}; there is no room for more traffic.`;
-  if (factor < 1) return `${use}; about ${formatShare(1 - factor)} of that traffic does not fit.`;
-  return `${use}; they run out first, at ${formatFactor(factor)} that traffic.`;
+  if (factor < 1) return `${use}; about ${formatShare(1 - factor)} of that traffic exceeds the capacity.`;
+  return `${use}; this resource runs out first, at ${formatFactor(factor)} that traffic.`;
 }
 
 function namePeak(at: number, now: number): string {
@@ -95,12 +96,12 @@ function listWarnings(input: CapacityInput): string[] {
   const { capacity, now } = input;
   const warnings = [];
   if (capacity.survivesWebLoss === false && (capacity.factor ?? 1) >= 1)
-    warnings.push("That peak would not survive the loss of one web server.");
+    warnings.push("With one web server down, the cluster could not handle that peak.");
   const { monthlyGb = 0, includedGb = 0 } = capacity.transfer ?? {};
   // Where plans include none, all transfer is billed anyway.
   if (includedGb > 0 && monthlyGb > includedGb)
     warnings.push(
-      `The monthly transfer is ${formatGb(monthlyGb - includedGb)} more than its plans include; Linode may bill that.`,
+      `The monthly transfer is ${formatGb(monthlyGb - includedGb)} more than the cluster's Linode plans include; Linode may bill that.`,
     );
   const disk = findUrgentDisk(input);
   if (disk !== undefined) {
@@ -135,7 +136,7 @@ function listNotes({ capacity, advice, drawing }: CapacityInput): Card["facts"] 
   const notes: [string, string][] = [];
   if (advice !== null) notes.push([`With ${advice.size}`, `room for ${formatFactor(advice.factor)} that traffic`]);
   else if (factor !== null && factor < 1 / comfortableShare)
-    notes.push(["Larger plans", "Linode names none of this kind at the moment"]);
+    notes.push(["Larger plans", "Linode currently lists none of this type"]);
   if (sites.length > 0) notes.push(["Busiest sites", `${sites.slice(0, namedCount).join(", ")} requests a minute`]);
   if (databases.length > 0) notes.push(["Largest databases", databases.slice(0, namedCount).join(", ")]);
   if (transfer !== null)

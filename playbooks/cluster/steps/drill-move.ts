@@ -34,7 +34,7 @@ export async function measureMove(run: Run, cluster: Cluster, move: PlannedDrill
       ? await tryMove(run, cluster, move)
       : {
           code: "not_measured",
-          message: joinSentences("It was not begun, because it cannot be measured.", ...unstarted),
+          message: joinSentences("The failover was not started, because it cannot be measured.", ...unstarted),
         };
   const outage = await readOutageProbes(run, cluster, from);
   const stopReason = failure ?? findStopReason(cluster, outage);
@@ -62,7 +62,7 @@ function findStopReason({ blueprint }: Cluster, outage: Outage): StopReason | nu
     return {
       code: "lost_writes",
       message: `Of ${rows?.acknowledged} acknowledged test writes, ${lost} were lost and ${duplicated} duplicated.`,
-      hint: "Writes of the sites may be affected, too.",
+      hint: "The sites' own writes may be affected, too.",
       first: { command: `/inspect replication ${blueprint.name}`, label: "Compare the databases" },
     };
   }

@@ -46,13 +46,13 @@ export async function planDrill(context: PlanContext, cluster: Cluster, hard: bo
   await runInParallel(takeovers, (move) => requireTakeover(context, cluster, move));
   await requireHealth(context, cluster);
   const action = hard
-    ? `Cuts the power of each pair's active node in ${name}, and brings it back.`
+    ? `Cuts the power of each pair's active node in ${name}, and then brings the node back.`
     : `Fails each pair of ${name} over and back, one after the other.`;
   return {
-    summary: `${action} All checks passed. It stops at the first problem.`,
+    summary: `${action} All checks passed. The drill stops at the first problem.`,
     impact: hard
-      ? "Pages, database and files each stop until the standby has taken over."
-      : "Visitors wait at each failover: up to 2 s for load balancer and database, up to about half a minute for storage. Open connections close, so some may get errors.",
+      ? "Web requests, the database and file access each stop until the standby has taken over."
+      : "Visitors wait at each failover: up to 2 s for load balancer and database, up to about half a minute for storage. Open connections close, so some visitors may get errors.",
     changes: moves.map(toPlannedChange),
   };
 }
@@ -81,11 +81,15 @@ export async function requireTakeover(context: PlanContext, cluster: Cluster, mo
   });
   const different = (await describeDifferences?.(context, cluster)) ?? "";
   if (different !== "")
-    throw new OpsError({ code: "no_takeover", message: different, hint: "Repair them, then run the drill again." });
+    throw new OpsError({
+      code: "no_takeover",
+      message: different,
+      hint: "Repair the differences, then run the drill again.",
+    });
   const waits = (await describeWaits?.(context, cluster)) ?? "";
   if (waits !== "") {
-    const message = `The ${activeRoleLabels[role]} is too busy for a drill. The plan of a failover would say: ${waits}`;
-    throw new OpsError({ code: "busy", message, hint: "Run the drill again at a calmer time." });
+    const message = `The ${activeRoleLabels[role]} is too busy for a drill. A failover plan would warn: ${waits}`;
+    throw new OpsError({ code: "busy", message, hint: "Run the drill again at a quieter time." });
   }
   const { findings } = await failoverReport(context, cluster, role, from.name);
   if (isFine(findings)) return;
@@ -94,7 +98,7 @@ export async function requireTakeover(context: PlanContext, cluster: Cluster, mo
   if (findings.some(({ level }) => level === "unknown")) {
     throw new OpsError({
       code: "not_known",
-      message: `Unknown whether ${to.name} can take over from ${from.name}: ${causes}`,
+      message: `Nonet cannot tell whether ${to.name} can take over from ${from.name}: ${causes}`,
       hint: "Run the command again. If this repeats, check the load of that node.",
     });
   }

@@ -21,7 +21,8 @@ interface DrillOutcome {
 }
 
 /** The headings on the card are short, to fit a phone. */
-const columnLegend = "Gap: longest time without an answer. Failed: test requests. Lost: acknowledged test writes.";
+const columnLegend =
+  "Gap: longest time without an answer. Failed: test requests that failed. Lost: acknowledged test writes that were lost.";
 
 /** The result of a drill. Later drills, `/cluster status` and `/cluster report` read its `data`. */
 export function createDrillResult({ cluster, hard, measured, last, state }: DrillOutcome): HelpfulResult {

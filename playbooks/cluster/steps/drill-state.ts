@@ -58,6 +58,6 @@ async function observeState(context: PlanContext, cluster: Cluster, originals: O
     if (holder === undefined) continue;
     commands.push({ command: `/failover ${role} ${name} to ${original}`, label: `Move back to ${original}` });
   }
-  if (moved.length === 0) sentences.push("Each role is where it was.");
+  if (moved.length === 0) sentences.push("The same nodes are active as before.");
   return { isRestored: isFine(findings) && moved.length === 0, sentences, commands };
 }

@@ -24,7 +24,7 @@ export function listReplacedJobs(served: readonly HostedSite[], wanted: readonly
       .filter(({ run }) => !cron.some((job) => deepEqual(job.run, run)))
       .map(
         ({ schedule, run }) =>
-          `The “cron” of ${name} replaces the job that runs the scheduled tasks of ${app}. Unless one of your jobs does that, add { schedule: "${schedule}", run: ${JSON.stringify(run)} } to it.`,
+          `The “cron” setting of ${name} replaces the job that runs the scheduled tasks of ${app}. Unless one of your jobs runs them, add { schedule: "${schedule}", run: ${JSON.stringify(run)} } to “cron”.`,
       );
   });
 }

@@ -26,8 +26,8 @@ export async function planEarlierBackups(
   const build = `/cluster build ${name} empty`;
   throw new OpsError({
     code: "has_backups",
-    message: `${name} has no machines, but backups of its sites. A build would serve empty sites, whose backups would become the newest.`,
-    hint: `${restore} builds it with its sites. To start from scratch, run ${build}.`,
+    message: `${name} has no machines, but backups of its sites exist. A build would serve empty sites, whose backups would become the newest.`,
+    hint: `${restore} rebuilds the cluster with its sites. To start from scratch, run ${build}.`,
     next: [
       { command: restore, label: "Restore it from its backups" },
       { command: build, label: "Build it empty", isOptional: true },

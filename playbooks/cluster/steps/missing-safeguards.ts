@@ -37,7 +37,7 @@ export function findMissingSafeguards({ bot, wanted, built }: SafeguardFacts): M
   const adviseSetting = (has: (blueprint: Blueprint) => boolean, advice: string, settings: Settings) => {
     if (!has(wanted)) return { advice, settings: { cluster: settings } };
     const isPending = built !== null && !has(built.applied);
-    return isPending && { advice: `It is in nonet.yaml already; run /cluster build ${cluster} to apply it.` };
+    return isPending && { advice: `The setting is already in nonet.yaml; run /cluster build ${cluster} to apply it.` };
   };
   const hasBackups = built?.hasBackups ?? wantsBackups(wanted);
   const expectsAlerts = bot.isWatched && (bot.hasAlerts || !declined.includes("alerts"));
@@ -48,13 +48,13 @@ export function findMissingSafeguards({ bot, wanted, built }: SafeguardFacts): M
     alerts: bot.isWatched
       ? !bot.hasAlerts && adviseNotify(bot, "Send alerts to a channel with “notify”.", false)
       : { advice: `Remove ${cluster} from “watch.off” in nonet.yaml.` },
-    mentions: expectsAlerts && !bot.hasMentions && adviseNotify(bot, "Name who is called under “mention”.", true),
+    mentions: expectsAlerts && !bot.hasMentions && adviseNotify(bot, "List the people to page under “mention”.", true),
     service: !bot.isService && { advice: "Stop Nonet, and run nonet service install as root." },
     watchdog:
       bot.isWatched &&
       adviseSetting(
         hasWatchdog,
-        `Put your address under “alarms”, and admin1 mails you then.${wanted.mail === undefined ? " That takes a mail relay, and its password in MAIL_PASSWORD." : ""}`,
+        `Put your email address under “alarms”, so that admin1 emails you if that happens.${wanted.mail === undefined ? " That requires a mail relay, and its password in MAIL_PASSWORD." : ""}`,
         { mail: { ...mail, alarms: [examples.alarm] } },
       ),
     network: adviseSetting(
@@ -66,7 +66,7 @@ export function findMissingSafeguards({ bot, wanted, built }: SafeguardFacts): M
     ),
     certificates: adviseSetting(
       ({ certificates }) => certificates !== undefined,
-      "Add “certificates”, with which you accept the terms of Let's Encrypt.",
+      "Add “certificates”. By adding it, you accept the terms of Let's Encrypt.",
       { certificates: {} },
     ),
     backups: !hasBackups && { advice: `Run /backup enable ${cluster}.` },
@@ -89,8 +89,7 @@ export function findMissingSafeguards({ bot, wanted, built }: SafeguardFacts): M
 /** An entry of `notify` can name only a channel and a person that the configuration has. */
 function adviseNotify({ channel, person }: BotSafeguards, advice: string, mentions: boolean): Remedy {
   if (channel === undefined) return { advice: "Set up Slack or Discord with nonet init." };
-  if (mentions && person === undefined)
-    return { advice: "Add yourself with nonet init, with your account in the chat." };
+  if (mentions && person === undefined) return { advice: "Run nonet init to add yourself and your chat account." };
   const entry = { channel, on: ["watch"], ...(mentions && person !== undefined && { mention: [person] }) };
   return { advice, settings: { top: { notify: [entry] } } };
 }

@@ -33,7 +33,7 @@ export async function planNodesOut(
   const describe = (node: Node) =>
     missing.includes(node)
       ? describeMiss(node)
-      : `Leaves ${node.name} alone but for “rootKeys”, because it is drained; /node rejoin compares it.`;
+      : `Changes nothing on ${node.name} except “rootKeys”, because it is drained; /node rejoin compares it with the blueprint.`;
   const returns = cluster.nodes.filter(isLeftOut).map((node) => plannedState(node, backInService));
   return {
     changes: [...plannedMisses(missing), ...keys.changes, ...returns],

@@ -38,7 +38,7 @@ export async function planAddress(
     summary:
       own === undefined
         ? ""
-        : "Asks Linode for the missing floating address, and adds it while lb1's own address goes on serving. If Linode refuses, the changes that name it are left out, and Nonet drafts a support ticket for you.",
+        : "Asks Linode for the missing floating address, and adds it while lb1's own address continues to serve. If Linode refuses, the changes that use the floating address are skipped, and Nonet drafts a support ticket for you.",
     explanation: hasRecords ? describeDomainSwitch(await planDomainSwitch(context, blueprint, from, floating)) : [],
   };
 }

@@ -194,13 +194,18 @@ function describeFirstSites(blueprint: Blueprint): string | false {
 
 function describeCertificates({ certificates, declined = [] }: Blueprint): string {
   if (certificates !== undefined) return ", with certificates that Nonet orders and renews";
-  return declined.includes("certificates") ? "" : ", but browsers warn of it until nonet.yaml has “certificates”";
+  return declined.includes("certificates")
+    ? ""
+    : ", but browsers will show a warning until nonet.yaml has “certificates”";
 }
 
 async function describeNewClosedSites({ clusters }: Services, blueprint: Blueprint): Promise<string | false> {
   const served = (await clusters.applied(blueprint.name))?.sites ?? [];
   const added = listClosedSites(blueprint).filter((name) => served.every((site) => site.name !== name));
-  return added.length > 0 && `Keeps ${nameSome(added)} closed to visitors until /site resume; /site link leads in.`;
+  return (
+    added.length > 0 &&
+    `Keeps ${nameSome(added)} closed to visitors until you run /site resume. Get an access link with /site link.`
+  );
 }
 
 /** Who is locked out, and who is let in. */
@@ -303,7 +308,7 @@ async function listNewExposures({ clusters }: Services, { name, firewall }: Blue
     (await clusters.inventory(name)) === undefined ? [] : ((await clusters.applied(name))?.firewall?.open ?? []);
   const fresh = (firewall?.open ?? []).filter((opening) => !before.some((old) => deepEqual(old, opening)));
   const exposures = new Set(fresh.flatMap((opening) => describeExposure(opening) ?? []));
-  return [...exposures].map((what) => `“firewall.open” opens ${what}, which needs a second person.`);
+  return [...exposures].map((what) => `“firewall.open” opens ${what}, which needs a second person's approval.`);
 }
 
 /** A note about machines that the blueprint no longer wants: only scaling drains them before it deletes them. */
@@ -312,7 +317,7 @@ function describeSurplus(blueprint: Blueprint, inventory: Inventory | undefined)
   const surplus = Object.keys(inventory?.nodes ?? {}).filter((name) => !wanted.has(name));
   if (surplus.length === 0) return "";
   const command = `/cluster scale ${blueprint.name} web ${blueprint.nodes.web.count}`;
-  return `Not changed, because the blueprint no longer has them: ${joinWithAnd(surplus)}. To delete them, run ${command}.`;
+  return `These machines are left unchanged, because they are no longer in the blueprint: ${joinWithAnd(surplus)}. To delete them, run ${command}.`;
 }
 
 /** A note about machines that run another operating system than the blueprint names. */
@@ -325,7 +330,7 @@ function describeOtherSystems({ name, os }: Blueprint, inventory: Inventory | un
     ([other, nodes]) => `${joinWithAnd(nodes.map(([node]) => node))} with ${systems[other].name}`,
   );
   const way = [...others.keys()].some((other) => isOlder(other, os)) ? `, but /cluster upgrade ${name} ${os} does` : "";
-  return `Not changed, although the blueprint says ${systems[os].name}: ${found.join("; ")}. A build reinstalls no machine${way}; to keep what runs, remove os from nonet.yaml.`;
+  return `Not changed, although the blueprint says ${systems[os].name}: ${found.join("; ")}. A build never reinstalls a machine${way}. To keep the installed systems, remove “os” from nonet.yaml.`;
 }
 
 /** Notes about machines that somebody resized at Linode, and about storage that would have to become smaller. */
@@ -336,7 +341,7 @@ function describeAdopted(adopted: readonly PlannedChange[]): (string | false | u
   return [
     plans.length > 0 && `Machines were resized at Linode; the blueprint adopts ${joinWithAnd(plans)}.`,
     storage &&
-      `The storage keeps its ${storage.want}, although ${storage.have} are wanted: a disk with files on it cannot shrink. To use less, build another cluster and copy the files there.`,
+      `The storage stays at ${storage.want} instead of the requested ${storage.have}: a disk with files on it cannot shrink. To use less, build another cluster and copy the files there.`,
   ];
 }
 
@@ -356,7 +361,7 @@ function describeScaled(wanted: Blueprint, configured: Blueprint | undefined): s
   if (kept.length === 0) return "";
   const found = joinWithAnd(kept.map(({ stays, have }) => `${stays} (configured: ${have})`));
   const lines = joinWithAnd(kept.map(({ line }) => `“${line}”`));
-  return `Keeps ${found}, because that was changed after nonet.yaml; to make the file agree, set ${lines}.`;
+  return `Keeps ${found}, because that change is newer than nonet.yaml. To make the file match, set ${lines}.`;
 }
 
 function formatSummary(creates: number, changes: readonly PlannedChange[], startsBackups: boolean): string {

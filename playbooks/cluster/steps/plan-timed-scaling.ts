@@ -51,7 +51,7 @@ export async function planTimedScaling(context: PlanContext, request: TimedReque
     ),
     explanation: [
       ...(base.explanation ?? []),
-      `The return waits while a server is still needed, or ${name} is locked or not healthy, and says so. Open requests finish first. DNS records at Linode that point at a server are deleted with it.`,
+      `Nonet postpones the removal, and tells you, while a server is still needed or ${name} is locked or unhealthy. Open requests finish first. DNS records at Linode that point at a server are deleted with it.`,
     ],
     losses: declareLogLoss(nodes),
     ...(count > max && { risk: "outage" }),
@@ -80,7 +80,7 @@ export async function planPermanentScaling(context: PlanContext, name: string, c
     returns.length > 0 && compose`This cancels ${joinWithAnd(returns.map(describeReturn))}.`,
     ...(scaling?.warnings ?? []),
   );
-  return { ...(scaling ?? { ...withoutScaling, changes: [planKeeping(kept, "for good")] }), summary, warnings };
+  return { ...(scaling ?? { ...withoutScaling, changes: [planKeeping(kept, "permanently")] }), summary, warnings };
 }
 
 const withoutScaling: PlanDetails = { summary: "", risk: "reversible", impact: "No node changes now." };
@@ -110,7 +110,7 @@ function refuseConflict(
   if (servers.length === 0 && covering !== undefined) {
     throw new OpsError({
       code: "booked_already",
-      message: compose`${count} web servers are booked for longer already, until ${asStartTime(covering.until)}.`,
+      message: compose`${count} web servers are already scheduled for longer, until ${asStartTime(covering.until)}.`,
       hint: `To end that early, run /cluster scale ${name} web ${covering.web}, now or with a start time.`,
     });
   }
@@ -119,7 +119,7 @@ function refuseConflict(
   throw new OpsError({
     code: "booked_already",
     message: compose`This cannot be planned yet, because ${describeReturn(next)} comes first, and changes the plan.`,
-    hint: "Book it after that return, or let it start before.",
+    hint: "Wait until those servers are removed before you schedule this, or choose a start time before their removal.",
   });
 }
 
@@ -128,7 +128,7 @@ function refuseDeletes(name: string, { blueprint }: TimedScaling, plan: PlanDeta
   if (nodes.length === 0) return;
   throw new OpsError({
     code: "surplus_servers",
-    message: `An earlier scaling has left ${joinWithAnd(nodes)}, which this one would have to delete.`,
+    message: `An earlier scaling left ${joinWithAnd(nodes)} behind, which this command would have to delete.`,
     hint: `Name a larger number, or run /cluster scale ${name} web ${blueprint.nodes.web.count} first.`,
   });
 }
@@ -147,7 +147,7 @@ async function describeCost(
     const from = Math.max(start.at, earlier.find((server) => server.index === index)?.until.at ?? 0);
     usd += estimateUsd(price.monthlyUsd, price.hourlyUsd, Math.ceil((until.at - from) / hourMs));
   }
-  return `about $${usd.toFixed(2)} more, once`;
+  return `about $${usd.toFixed(2)} extra in total`;
 }
 
 /** Linode bills each hour that has begun, up to the monthly price. */

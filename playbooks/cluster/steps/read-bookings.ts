@@ -31,12 +31,12 @@ export async function readBookings(services: Services, name: string): Promise<Bo
 export function describeBookings({ runs, returns }: Bookings): string[] {
   const more = runs.length - maxNamedRuns;
   return [
-    ...runs.slice(0, maxNamedRuns).map((run) => `Booked: ${describeBookedRun(run)} (run ${shortId(run.id)}).`),
-    ...(more > 0 ? [`Booked: ${more} more; /runs list shows them.`] : []),
+    ...runs.slice(0, maxNamedRuns).map((run) => `Scheduled: ${describeBookedRun(run)} (run ${shortId(run.id)}).`),
+    ...(more > 0 ? [`Scheduled: ${more} more; /runs list shows them.`] : []),
     ...returns.map(({ delay, ...booked }) =>
       endSentence(
         delay === null
-          ? `Booked: ${plainText(describeReturn(booked))}`
+          ? `Scheduled: ${plainText(describeReturn(booked))}`
           : `Delayed: ${plainText(describeReturn(booked))}, because ${delay.why}`,
       ),
     ),

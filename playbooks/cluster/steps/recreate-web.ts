@@ -61,7 +61,7 @@ export async function planRecreation(context: PlanContext, cluster: Cluster, web
       rollout.note,
     ),
     warnings,
-    explanation: ["Linode moves no machine within a region on request.", firstUpdatesNote],
+    explanation: ["Linode does not move machines within a region on request.", firstUpdatesNote],
     risk,
     impact,
     losses: await listDiskLosses(context, cluster, [web]),

@@ -101,7 +101,7 @@ function listProblems({ report, timelines, isInstalled, period, now }: ReportInp
     const since = formatTime(new Date(lastCheck).toISOString());
     return [`admin1 has recorded no check since ${since}: its network or ${availabilityUnit} does not work.`];
   }
-  return report.outages.some(({ end }) => end === "ongoing") ? ["An outage is not over yet."] : [];
+  return report.outages.some(({ end }) => end === "ongoing") ? ["An outage is still in progress."] : [];
 }
 
 function listNotes({ sites, intervalMs }: AvailabilityReport): string[] {

@@ -4,14 +4,14 @@ import type { Safeguard } from "#core/settings/safeguards.ts";
 import type { MissingSafeguard } from "./missing-safeguards.ts";
 
 const risks: Readonly<Record<Safeguard, string>> = {
-  alerts: "No channel hears of a fault.",
-  mentions: "An outage wakes nobody.",
-  service: "Nonet ends when its terminal is closed.",
+  alerts: "No chat channel is notified of faults.",
+  mentions: "Nobody is paged during an outage.",
+  service: "Nonet stops when its terminal is closed.",
   watchdog: "Nobody is told if Nonet dies.",
   network: "If this machine's address changes, Nonet is locked out of the nodes.",
-  certificates: "Browsers warn the visitors of your sites.",
-  backups: "Deleted data is gone for good.",
-  sheet: "Only this bot can open the backups.",
+  certificates: "Browsers show your visitors a certificate warning.",
+  backups: "Deleted data is lost permanently.",
+  sheet: "Only this bot can decrypt the backups.",
   mail: "Sites cannot send mail.",
 };
 
@@ -28,7 +28,7 @@ export function describeMissingSafeguards(cluster: string, missing: readonly Mis
           `\nMerge this into nonet.yaml, with your own values for the examples. Then reload Nonet, and run /cluster build ${cluster}.`,
           `\n${settings}`,
         ]),
-    `\nTo do without one of them and end its reminders, list it under “declined”, like this:`,
+    `\nTo skip one of these safeguards and stop its reminders, list it under “declined”, like this:`,
     `\n${formatYaml({ clusters: [{ name: cluster, declined: [last.name] }] })}`,
   ];
 }

@@ -94,7 +94,7 @@ async function create(run: Run, { target, fresh, missing }: WebScaling): Promise
     if (refusals.has(failure.code)) {
       await deleteMachines(run, name, missing);
       await deleteEmptyGroup(run, target);
-      throw new OpsError({ ...failure, state: `${name} is unchanged; new machines were deleted again.` });
+      throw new OpsError({ ...failure, state: `${name} is unchanged; the new machines were deleted.` });
     }
     throw new OpsError({
       ...failure,
@@ -196,7 +196,7 @@ async function updateOthers(run: Run, target: Cluster, { fresh, gone }: WebScali
   if (gone.length > 0 || fresh.length === 0) await updateAccess(run, target, "close", "Close unused access");
   await rollOut(run, target, {
     name: "limits",
-    title: "Adapt the connection limits",
+    title: "Adjust the connection limits",
     stagesOf: webScalingStages,
     roles: ["db"],
   });

@@ -80,18 +80,21 @@ const Booking = z.object({ size: z.int(), sentence: Text });
 /** Books the end first, so that no server of a run that fails or is cancelled counts as permanent. */
 export async function scaleForTime(run: Run, request: TimedRequest): Promise<HelpfulResult> {
   const { services } = run;
-  const booking = await run.step({ name: "book", title: "Book the return", value: Booking }, async () => {
-    const { servers, size } = await findTimedScaling(run, request);
-    const configured = await readConfiguredCount(services, request.name);
-    const origin = { at: services.clock.now(), by: run.actor, runId: run.id, configured };
-    await saveBookings(
-      services,
-      request.name,
-      servers.map((server) => ({ ...server, ...origin })),
-    );
-    const sentence = compose`Booked: ${joinWithAnd(groupReturns(servers).map(describeReturn))}.`;
-    return { sentence, value: { size, sentence }, changed: 1 };
-  });
+  const booking = await run.step(
+    { name: "book", title: "Schedule the removal of the extra servers", value: Booking },
+    async () => {
+      const { servers, size } = await findTimedScaling(run, request);
+      const configured = await readConfiguredCount(services, request.name);
+      const origin = { at: services.clock.now(), by: run.actor, runId: run.id, configured };
+      await saveBookings(
+        services,
+        request.name,
+        servers.map((server) => ({ ...server, ...origin })),
+      );
+      const sentence = compose`Scheduled: ${joinWithAnd(groupReturns(servers).map(describeReturn))}.`;
+      return { sentence, value: { size, sentence }, changed: 1 };
+    },
+  );
   const result = await scaleWebs(run, request.name, booking.size);
   return { ...result, verdict: joinSentences(endSentence(result.verdict), booking.sentence) };
 }

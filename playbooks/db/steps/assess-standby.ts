@@ -33,7 +33,7 @@ export async function assessStandby(context: PlanContext, cluster: Cluster): Pro
     const next = listNext(repairs, `/inspect pacemaker ${name}`);
     throw new OpsError({
       code: "no_writer",
-      message: `${active === undefined ? "No database is known to accept" : "Both databases accept"} writes, so there is none to copy from.`,
+      message: `${active === undefined ? "No database is known to accept" : "Both databases accept"} writes, so Nonet has no source to copy from.`,
       hint: `First run ${next[0]?.command}.`,
       next,
     });

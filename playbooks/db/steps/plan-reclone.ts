@@ -37,12 +37,13 @@ export async function describeReclone(context: PlanContext, { cluster, node, fro
   const warnings = [
     differences.some(({ found }) => found.active !== from.name) &&
       `${node.name} was active when the difference was found, so its rows may be the right ones.`,
-    inMemory.length > 0 && `No copy holds the rows of MEMORY tables, so these are emptied: ${nameSome(inMemory)}.`,
+    inMemory.length > 0 &&
+      `The rows of MEMORY tables cannot be copied, so these tables are emptied: ${nameSome(inMemory)}.`,
     unprotected.length > 0 &&
-      `Writes to tables other than InnoDB's wait while their files are copied: ${nameSome(unprotected)}.`,
+      `Writes to non-InnoDB tables wait while their files are copied: ${nameSome(unprotected)}.`,
   ];
   return {
-    summary: `Gives ${node.name} a new copy of ${from.name}, because ${reason}. What only ${node.name} has is saved first, in ${replacedRowsFolder} there.`,
+    summary: `Gives ${node.name} a new copy of ${from.name}, because ${reason}. Data that exists only on ${node.name} is saved first, in ${replacedRowsFolder} on that node.`,
     impact: `No outage expected. For about ${duration}, ${from.name} has the only copy and no takeover is possible (${formatSize(copied)} at ${formatSize(bytesPerSecond)} a second).`,
     losses: declareEmptiedTables(inMemory),
     warnings: warnings.filter((warning) => warning !== false),

@@ -44,7 +44,7 @@ export async function findActiveDatabase(context: PlanContext, cluster: Cluster)
   throw new OpsError({
     code: "no_holder",
     message: "It is not known which database is active.",
-    hint: `See /cluster status ${cluster.blueprint.name}. The commands for sessions also take db1 or db2.`,
+    hint: `See /cluster status ${cluster.blueprint.name}. You can also name db1 or db2 in the command.`,
   });
 }
 

@@ -39,7 +39,7 @@ export async function repairDatabase(run: Run, pair: ReturningNode, hasStarted: 
     !canCatchUp(divergence(histories.node, histories.writer)) ||
     histories.wasFiltered
   )
-    return reclone(run, pair, histories, "replication cannot make it equal");
+    return reclone(run, pair, histories, "replication cannot bring it back in sync");
 
   const attempt = withStepSuffix(run, " without a copy");
   const outcome = await synchronize(attempt, pair, "caught up with").catch(async (error: unknown) => {
@@ -64,7 +64,7 @@ function isCutOff(run: Run, { cluster, node }: ReturningNode): Promise<boolean> 
   return run.step({ ...nodeStep(node, "cause", "Look at replication"), value: z.boolean() }, async (context) => {
     const state = valueIfKnown(await queryFact(context, cluster, node, databaseState));
     const error = state?.source?.receiveError;
-    if (!error) return { sentence: "A new copy gets past that.", value: false };
+    if (!error) return { sentence: "A new copy will fix the replication.", value: false };
     return { sentence: describeSqlError(error), value: error.code !== missingLogError };
   });
 }
@@ -118,7 +118,7 @@ async function confirmReclone(run: Run, pair: ReturningNode, reason: string): Re
     risk: "outage",
     losses: [possibleMemoryLoss],
     evidence: { facts: [["why", reason]] },
-    question: `Give ${node.name} a new copy of ${from.name}? What only ${node.name} has is saved first. ${text}`,
+    question: `Give ${node.name} a new copy of ${from.name}? Data that exists only on ${node.name} is saved first. ${text}`,
     otherwise: `${node.name} keeps its data`,
   });
   return outcome === "approved" ? {} : { refusal: `${node.name} needs a new copy, because ${reason}` };

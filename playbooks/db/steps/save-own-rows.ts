@@ -31,20 +31,23 @@ const mostSavedTables = 500;
  */
 export function saveOwnData(run: Run, pair: ReturningNode): Promise<SavedData> {
   const { cluster, node } = pair;
-  return run.step({ ...nodeStep(node, "save rows", "Save what exists only"), value: SavedData }, async (context) => {
-    await backUpBinaryLogs(context, cluster, `${run.id}-${node.name}`);
-    const files = await observeValue(context, () => saveTables(context, pair, run.id));
-    const keepFiles = (cause: string, detail = `${cause}.`) => {
-      const keptIn = locateReplacedFiles(run.id);
-      const said = `${cause}, so its files stay in ${keptIn} there until you delete them.`;
-      return { sentence: `All its files are kept instead: ${detail}`, value: { said, keptIn } };
-    };
-    if (!files.known) return keepFiles(`Not all of the former data of ${node.name} could be read`, files.why);
-    if (files.value === null) return keepFiles(`More than ${mostSavedTables} tables of ${node.name} differ`);
-    if (files.value.length === 0) return { sentence: "It has no rows of its own.", value: { said: "" } };
-    const said = `What only ${node.name} had is in ${replacedRowsFolder} there: ${nameSome(files.value)}.`;
-    return { sentence: said, value: { said }, changed: files.value.length };
-  });
+  return run.step(
+    { ...nodeStep(node, "save rows", "Save data that exists only"), value: SavedData },
+    async (context) => {
+      await backUpBinaryLogs(context, cluster, `${run.id}-${node.name}`);
+      const files = await observeValue(context, () => saveTables(context, pair, run.id));
+      const keepFiles = (cause: string, detail = `${cause}.`) => {
+        const keptIn = locateReplacedFiles(run.id);
+        const said = `${cause}, so its files stay in ${keptIn} on that node until you delete them.`;
+        return { sentence: `All its files are kept instead: ${detail}`, value: { said, keptIn } };
+      };
+      if (!files.known) return keepFiles(`Not all of the former data of ${node.name} could be read`, files.why);
+      if (files.value === null) return keepFiles(`More than ${mostSavedTables} tables of ${node.name} differ`);
+      if (files.value.length === 0) return { sentence: "No rows exist only on this node.", value: { said: "" } };
+      const said = `Data that existed only on ${node.name} is saved in ${replacedRowsFolder} on that node: ${nameSome(files.value)}.`;
+      return { sentence: said, value: { said }, changed: files.value.length };
+    },
+  );
 }
 
 /**
@@ -58,7 +61,7 @@ async function saveTables(context: PlanContext, { cluster, node, from }: Returni
   const tables = ofStandby.filter((one) => doubtful.has(formatName(one)));
   if (tables.length > mostSavedTables) return null;
   for (const table of tables) {
-    context.report(`Looking for its own rows in ${formatName(table)}.`);
+    context.report(`Looking for rows of ${formatName(table)} that exist only on this node.`);
     const send = [from, printRowHashes(table)] as const;
     await pipeNodes(context, cluster, send, [node, saveOwnRows(table, runId)], { beginsLate: true });
   }

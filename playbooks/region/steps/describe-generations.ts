@@ -9,7 +9,7 @@ import { listUnretired } from "./retire.ts";
 
 const origins: Readonly<Record<Generation["state"], string>> = {
   retired: "Retired",
-  next: "Built by a region failover that has not ended",
+  next: "Built by a region failover that has not finished",
   drill: "Built by a drill",
 };
 
@@ -24,9 +24,10 @@ export async function describeGenerations(context: PlanContext, name: string): P
     const price = formatPrice(priced.known ? sumPrices(priced.value) : null);
     const unretired = (await listUnretired(context.services, generation)).map(({ label }) => label);
     return joinSentences(
-      `${origins[state]}: ${pluralize(count, "machine")} for ${blueprint.regions.cluster}. Their price is ${price}, until /cluster delete-retired ${name}.`,
-      unretired.length > 0 && `Nonet has not reached ${nameSome(unretired)} since.`,
-      hasUnexportedWrites(generation) && `Their last writes are not exported: /cluster export-retired ${name}.`,
+      `${origins[state]}: ${pluralize(count, "machine")} for ${blueprint.regions.cluster}. Their price is ${price}, until you run /cluster delete-retired ${name}.`,
+      unretired.length > 0 && `Nonet has not reached ${nameSome(unretired)} since the failover.`,
+      hasUnexportedWrites(generation) &&
+        `Their last writes have not been exported. Run /cluster export-retired ${name}.`,
     );
   };
   return Promise.all((await context.services.clusters.generations.list(name)).map(describe));

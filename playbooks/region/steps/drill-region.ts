@@ -70,10 +70,10 @@ export async function planRegionDrill(context: PlanContext, name: string, region
   return planRelease(context, release, {
     input: { cluster: name, mode: "region", region: to },
     risk: "reversible",
-    summary: compose`Builds a copy of ${name} in ${to}, with admin1 in ${blueprint.regions.admin}, restores and visits all sites there, and deletes it. ${newest}`,
+    summary: compose`Builds a copy of ${name} in ${to}, with admin1 in ${blueprint.regions.admin}, restores and visits all sites there, and then deletes the copy. ${newest}`,
     impact:
       "None. The sites' DNS records stay as they are, and the copy runs no job, sends no mail and makes no backup.",
-    cost: `${monthlyUsd === null ? "an unknown amount" : `$${(monthlyUsd / hoursInPrice).toFixed(2)}`} for each hour that the drill has begun`,
+    cost: `${monthlyUsd === null ? "an unknown amount" : `$${(monthlyUsd / hoursInPrice).toFixed(2)}`} for each hour or part of an hour`,
     creates,
     deletes: await priceMachines(context, left.flat()),
     warnings: [
@@ -115,7 +115,7 @@ export async function drillRegion(run: Run, name: string, region?: string): Prom
     throw new OpsError({
       ...toFailure(outcome),
       state: `${name} was not touched. ${remains || "The drill's machines are deleted."}`,
-      hint: `A real failover may fail in the same way. Mend the cause, then run /cluster drill ${name} region ${blueprint.regions.cluster} again.`,
+      hint: `A real failover may fail in the same way. Fix the cause, then run /cluster drill ${name} region ${blueprint.regions.cluster} again.`,
     });
   }
   const result = reportRelease(outcome.result, released);
@@ -181,10 +181,10 @@ async function rehearse(outer: Run, blueprint: Blueprint): Promise<Rehearsal> {
     const result: HelpfulResult = {
       ...details,
       ok: false,
-      verdict: `${joinWithAnd([...new Set(failed)])} would not come back in ${regions.cluster}.`,
+      verdict: `${joinWithAnd([...new Set(failed)])} would not be recovered in ${regions.cluster}.`,
       text: joinLines(
         ...incomplete.map((report) => `${report.name}: ${report.problem}`),
-        "In a drill, sites reach nothing outside the cluster.",
+        "In a drill, sites cannot reach anything outside the cluster.",
       ),
       next: [{ command: `/backup status ${name}`, label: "Show the backups" }],
     };

@@ -52,7 +52,7 @@ export async function listRetiredMachines({ clusters }: Services, cluster: strin
   if (found.length > 0) return found;
   throw new OpsError({
     code: "no_recovery_point",
-    message: `The backups of the retired machines of ${cluster} have not been restored yet, so it is unknown what the new ones lack.`,
+    message: `The backups of the retired machines of ${cluster} have not been restored yet, so it is unknown what data the new machines lack.`,
     hint: `Complete /failover region ${cluster}, then run this command again.`,
   });
 }
@@ -123,12 +123,12 @@ function copySource(run: Run, cluster: Cluster, retired: RetiredMachines, source
 
 async function noteExport(run: Run, { number, old }: RetiredMachines, exportedTo: string): Promise<void> {
   await run.step(
-    { name: `note export ${number}`, title: `Note the export of generation ${number}` },
+    { name: `note export ${number}`, title: `Record the export of generation ${number}` },
     async ({ services }) => {
       // Read again, because the copies may have taken hours.
       const generation = await findGeneration(services, old.blueprint);
       if (generation !== undefined) await services.clusters.generations.save({ ...generation, exportedTo });
-      return { sentence: `It is complete, in ${exportedTo}.` };
+      return { sentence: `The export is complete, in ${exportedTo}.` };
     },
   );
 }

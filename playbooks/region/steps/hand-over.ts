@@ -77,7 +77,7 @@ export function handOver(
     if (isLossless && missing !== "") {
       throw new OpsError({
         code: "backup_failed",
-        message: `${name} cannot move without loss. ${missing}`,
+        message: `${name} cannot move without losing data. ${missing}`,
         hint: `See /backup status ${name}, then run the same command again.`,
       });
     }
@@ -125,7 +125,7 @@ export async function withLastBackup(
       // Backups are dated by the second, so one of this very second could pass for the last one.
       await run.services.clock.sleep(1000, context.signal);
       const value = joinSentences(...silent.map((node) => `${node.name} does not answer.`), failures, unsaved);
-      return { sentence: joinSentences(value, unpaused) || "No write is acknowledged any more.", value, changed: 1 };
+      return { sentence: joinSentences(value, unpaused) || "Writes are no longer acknowledged.", value, changed: 1 };
     });
     await proceed({ pauses, missing: joinSentences(unclosed, await makeLastBackup(run, name)) });
   } catch (error) {
@@ -141,9 +141,12 @@ export async function withLastBackup(
       const failures = joinSentences(closed, await setPauses(context, 0));
       const serving =
         failures === ""
-          ? `${name} serves in ${cluster.blueprint.regions.cluster} as before.`
-          : `${name} may not serve: run /repair firewall ${name} and /site resume. ${failures}`;
-      const value = joinSentences(serving, stopped && `Mail may not be sent until /cluster build ${name}. ${stopped}`);
+          ? `${name} is serving visitors in ${cluster.blueprint.regions.cluster} as before.`
+          : `${name} might not be serving visitors: run /repair firewall ${name} and /site resume. ${failures}`;
+      const value = joinSentences(
+        serving,
+        stopped && `Mail might not be sent until you run /cluster build ${name}. ${stopped}`,
+      );
       return { sentence: value, value, changed: 1 };
     });
     throw new OpsError({ ...toFailure(error), state });
@@ -175,7 +178,7 @@ function readLastBackup(run: Run, cluster: Cluster): Promise<number> {
   return run.step({ name: "last backup", title: "Record the last backup", value: z.int() }, async (context) => {
     const { until } = await findBackupRange(context, cluster, "databases");
     const value = Math.floor((until ?? run.services.clock.now()) / 1000);
-    return { sentence: compose`It reaches ${asExactTime(value * 1000)}.`, value };
+    return { sentence: compose`The backup has data up to ${asExactTime(value * 1000)}.`, value };
   });
 }
 

@@ -34,7 +34,11 @@ import { findGenerationRelease } from "./generation-release.ts";
 
 /** @throws OpsError `no_backups` */
 export const requireBackups = (services: Services, name: string): Promise<BackupAccess> =>
-  requireBackupAccess(services, name, `Sites reach another region through their backups only: /backup enable ${name}.`);
+  requireBackupAccess(
+    services,
+    name,
+    `Sites can only move to another region through their backups. Run /backup enable ${name}.`,
+  );
 
 /**
  * Whether the command continues a restore, because other machines have become the cluster and not all is done on them. Once they
@@ -51,7 +55,11 @@ export async function isHalfMoved(services: Services, name: string, region?: str
 export function refuseOwnRegion({ name, regions }: Blueprint, region: string | undefined): void {
   if (region !== regions.cluster) return;
   const message = `${name} is in ${region} already.`;
-  throw new OpsError({ code: "bad_region", message, hint: "Name another region, or none to get a proposal." });
+  throw new OpsError({
+    code: "bad_region",
+    message,
+    hint: "Name another region, or leave the region out and Nonet will propose one.",
+  });
 }
 
 /** The machines that a failover builds. */
@@ -112,7 +120,7 @@ export async function planFailover(context: PlanContext, name: ClusterName, regi
   const pause =
     drill === undefined
       ? `as long as a backup and a restore take, which /cluster drill ${name} region measures`
-      : `about ${formatDuration(drill.restoreSeconds * 1000)}, by the last drill`;
+      : `about ${formatDuration(drill.restoreSeconds * 1000)}, judging by the last drill`;
   const change = { field: lossReason === null ? lossless : "from the backups", have: from, want: to };
   const move = { node: "admin1", operation: "region", key: name, changes: [change] };
   const release = await findGenerationRelease(context, name, abandoned === undefined ? [] : [abandoned.blueprint]);
@@ -120,14 +128,14 @@ export async function planFailover(context: PlanContext, name: ClusterName, regi
     ...machines,
     input: { cluster: name, region: to },
     summary: joinSentences(
-      `Builds ${name} in ${to}, with admin1 in ${admin}, restores all sites there, and retires the machines in ${from} for good.`,
-      lossReason !== null && `It cannot move without loss, because ${lossReason}.`,
+      `Builds ${name} in ${to}, with admin1 in ${admin}, restores all sites there, and permanently retires the machines in ${from}.`,
+      lossReason !== null && `The cluster cannot move without losing data, because ${lossReason}.`,
       ...describeDomainSwitch(domains),
     ),
     impact:
       lossReason === null
         ? `All rows and files move. Once the new machines are ready, all sites are paused for ${pause}, plus the TTL of their DNS records.`
-        : compose`${describeNewestBackups(newest)} Later writes can be exported if the old machines return.`,
+        : compose`${describeNewestBackups(newest)} Later writes can be exported if the old machines come back online.`,
     losses: [
       ...(lossReason === null
         ? await listMailLosses(context, cluster, cluster.nodes)
@@ -142,14 +150,14 @@ export async function planFailover(context: PlanContext, name: ClusterName, regi
       ...(await describeMove(context, from, blueprint, access.region)),
       ...machines.warnings,
       access.region === null &&
-        "Nonet cannot revoke the key of your own bucket, which the old machines have: rotate it afterwards.",
+        "Nonet cannot revoke the key of your own bucket, and the old machines have that key. Rotate it afterwards.",
     ),
     changes: [
       lossReason === null ? await declareCachesOfNewBalancer(context, cluster, move) : move,
       ...machines.changes,
     ],
     deletes,
-    cost: `${formatPrice(machines.monthlyUsd)}, and the old machines until /cluster delete-retired ${name}`,
+    cost: `${formatPrice(machines.monthlyUsd)}, plus the old machines until you run /cluster delete-retired ${name}`,
     usualSeconds: drill?.seconds ?? machines.usualSeconds,
   });
 }
