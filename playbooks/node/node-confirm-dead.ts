@@ -43,9 +43,9 @@ const listening = { rounds: 18, pauseMs: 10_000 };
 /** What the plan says of a database that runs, and that people may give up all the same. */
 const defects = {
   broken: (name: string) =>
-    `${name} runs, but its MariaDB does not start, so ${name} is powered off and on. Its files stay as they are; if you can repair MariaDB instead, nothing is lost.`,
+    `${name} is running, but its MariaDB does not start, so ${name} will be powered off and on. Its files stay as they are; if you can repair MariaDB instead, nothing is lost.`,
   undecided: (name: string) =>
-    `Neither database serves. Each may have writes that the other lacks, and the new admin1 does not know which were acknowledged. Give up the one that was not active last. ${name} is powered off and on; a rejoin then saves its transactions.`,
+    `Neither database is serving. Each may have writes that the other lacks, and the new admin1 does not know which were acknowledged. Give up the database that was not the last active one. ${name} will be powered off and on; a rejoin then saves its transactions.`,
 };
 type Defect = keyof typeof defects;
 
@@ -128,7 +128,7 @@ export const nodeConfirmDead = playbook({
         ? { changed: [] }
         : await convergeNode(context, cluster, peer, notAwaited(node), 120_000);
       const done = joinSentences(
-        lost === null ? "" : `${peer.name} goes on with the data that it has.`,
+        lost === null ? "" : `${peer.name} continues with the data that it has.`,
         changed.length === 0 ? "" : `Confirmed to Pacemaker on ${peer.name}.`,
       );
       const sentence = done || `${peer.name} is not waiting for it.`;
@@ -158,7 +158,7 @@ const waitUntilActive = (run: Run, cluster: Cluster, peer: Node): Promise<void> 
     },
     (sentence) => ({
       code: "not_settled",
-      message: `Nothing holds the takeover back any more, but ${sentence}`,
+      message: `Nothing blocks the takeover any more, but ${sentence}`,
       hint: `See /inspect pacemaker ${cluster.blueprint.name}.`,
     }),
   );
@@ -181,7 +181,7 @@ function describeSilence({ peer, status, isOff, defect }: Silence, { name }: Nod
   if (isOff)
     return `Linode reports ${name} as ${status}, and it answers neither over SSH nor on the VLAN. If it were running, the data of both nodes would diverge.`;
   const minutes = (listening.rounds * listening.pauseMs) / 60_000;
-  return `Nothing proves that it is off: Linode reports ${name} as ${status}, but it answers neither over SSH nor on the VLAN, where ${peer.name} hears other nodes. If ${name} is alive all the same, both nodes can accept writes, and those of one node will be lost. If you can, switch it off in Linode's Cloud Manager instead. After the approval Nonet listens for ${minutes} more minutes, and changes nothing if ${name} answers.`;
+  return `There is no proof that the node is off: Linode reports ${name} as ${status}, but it answers neither over SSH nor on the VLAN, where other nodes do answer ${peer.name}. If ${name} is in fact running, both nodes can accept writes, and one node's writes will be lost. If you can, power it off in Linode's Cloud Manager instead. After the approval Nonet listens for ${minutes} more minutes, and changes nothing if ${name} answers.`;
 }
 
 /** What can be lost where a peer without a sync guard has not been in service since it started. */
@@ -189,8 +189,8 @@ function describeAge({ peer }: Silence, { name, role }: Node): string {
   const later = `${peer.name} has started alone. If ${name} was in service after ${peer.name} had stopped`;
   if (role === "lb") return "";
   return role === "db"
-    ? `${later}, ${peer.name} lacks writes and will not open: then bring ${name} back.`
-    : `${later}, everything written in that time will be lost: then bring ${name} back instead.`;
+    ? `${later}, ${peer.name} lacks writes and will not start serving. In that case, bring ${name} back.`
+    : `${later}, everything written in that time will be lost. In that case, bring ${name} back instead.`;
 }
 
 /**
@@ -215,7 +215,7 @@ async function checkSilence(context: PlanContext, cluster: Cluster, node: Node):
     node: node.name,
     message: `Cannot confirm that it is off: ${found.why}.`,
     state: "Nothing was changed; Pacemaker is still waiting.",
-    hint: `If it hangs, power-cycle it: /node reboot ${cluster.blueprint.name} ${node.name}. If Linode does not do that, power it off in Cloud Manager, then run this command again.`,
+    hint: `If it hangs, power-cycle it: /node reboot ${cluster.blueprint.name} ${node.name}. If that fails at Linode, power it off in Cloud Manager, then run this command again.`,
   });
 }
 
@@ -241,7 +241,9 @@ async function observeSilence(context: PlanContext, cluster: Cluster, node: Node
   const isHeard = (address: string): boolean => (arp[address] ?? []).length > 0;
   if (isHeard(node.privateIp)) return notObserved(`it answers ${peer.name} on the VLAN`);
   if (status !== "offline" && !others.some(isHeard))
-    return notObserved(`${peer.name} hears no other node on the VLAN either, so this silence proves nothing`);
+    return notObserved(
+      `${peer.name} gets no answer from any other node on the VLAN either, so the missing answer proves nothing`,
+    );
 
   const options = { signal: context.signal, deadlineMs: 20_000 };
   const [state] = await connectNode(context, cluster, peer).check([notAwaited(node)], options);

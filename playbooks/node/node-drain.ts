@@ -18,7 +18,7 @@ import { plannedState } from "../steps/maintenance/service-state.ts";
 import { takeOut } from "../steps/maintenance/take-out.ts";
 
 const servicesNotes: Partial<Record<Role, string>> = {
-  nfs: "Pacemaker goes on running DRBD there, and starts it again if you stop it.",
+  nfs: "Pacemaker keeps DRBD running on the node, and starts DRBD again if you stop it.",
 };
 
 /** Takes a node out of service, and keeps it out until its time has come or somebody rejoins it. */
@@ -28,7 +28,9 @@ export const nodeDrain = playbook({
   access: "operator",
   input: clusterInput.extend({
     node: NodeName,
-    for: LimitedDuration.optional().describe("when it returns by itself, such as 2h; without it, by /node rejoin"),
+    for: LimitedDuration.optional().describe(
+      "how long the node stays out of service, such as 2h; by default, until /node rejoin",
+    ),
     reason: freeText,
   }),
   risk: "outage",
@@ -47,7 +49,7 @@ export const nodeDrain = playbook({
       risk: peer === undefined ? "reversible" : "outage",
       impact: joinSentences(
         peer === undefined
-          ? "No outage expected. The other web servers take its visitors, so pages may be slow at a peak."
+          ? "No outage expected. The other web servers handle its requests, so pages may be slow at peak times."
           : describeLeaveImpact(node, leave),
         peer && `If ${peer.name} fails meanwhile, ${node.name} does not take over.`,
         peer && `The sites are then down until ${peer.name} is back, or until you rejoin ${node.name}.`,
@@ -72,7 +74,7 @@ export const nodeDrain = playbook({
       const repair = { command: `/repair firewall ${input.cluster}`, label: "Apply the declared rules" };
       return {
         ok: false,
-        verdict: `${verdict} ${lacking.join()} did not answer, and would still use it.`,
+        verdict: `${verdict} ${lacking.join()} did not answer, and would still use the drained node.`,
         next: [repair, back],
       };
     };
@@ -91,9 +93,9 @@ async function loadDrainable(
     const rejoin = findWayOut("unused", input.cluster, node.name);
     throw new OpsError({
       code: "outdated",
-      message: `${node.name} cannot return by itself, because a change did not reach it or was not finished.`,
+      message: `${node.name} cannot return to service automatically, because it missed a change or a change was not finished.`,
       state: "Nothing was changed.",
-      hint: `Leave the duration out. ${rejoin.command} brings it up to date and returns it.`,
+      hint: `Leave the duration out. ${rejoin.command} brings the node up to date and returns it to service.`,
       next: [rejoin],
     });
   }

@@ -35,7 +35,7 @@ export const nodeReboot = playbook({
     const drift = valueIfKnown(await observeValue(context, () => findDrift(context, cluster, node))) ?? [];
     const warning =
       drift.length > 0 &&
-      `${node.name} may not come back as it is now, because it differs from the last build in ${nameDrift(drift)}; /cluster plan ${input.cluster} shows how.`;
+      `${node.name} may be in a different state after the restart, because it differs from the last build in ${nameDrift(drift)}; /cluster plan ${input.cluster} shows the differences.`;
     return {
       summary: `Restarts ${node.name} of ${input.cluster}. ${leave.finding}`,
       warnings: listSentences(warning),

@@ -24,11 +24,11 @@ import { isDataRole } from "#cluster/pair/checks/sync/record.ts";
 
 /** What follows once the node runs; its data can only be compared then. */
 const nextSteps: Record<Node["role"], string> = {
-  db: "Then compares both databases and applies missing transactions. If it has transactions of its own, they are saved, and its data is replaced only after another approval.",
+  db: "Then compares both databases and applies missing transactions. If the node has transactions that its peer lacks, they are saved, and its data is replaced only after another approval.",
   nfs: "Then synchronizes its disk. If both disks have changed, nothing is discarded without two more approvals.",
   lb: "Then it joins its pair as the standby load balancer.",
   web: "Nonet waits until it serves pages.",
-  admin: "Then it gives all pairs their third vote again, and runs Nagios.",
+  admin: "Then it provides the third quorum vote for all pairs again, and runs Nagios.",
 };
 
 /**
@@ -109,7 +109,7 @@ async function requireStandby(context: PlanContext, cluster: Cluster, node: Node
   throw new OpsError({
     code: "is_active",
     node: node.name,
-    message: `It is the active ${activeRoleLabels[node.role]} already, so there is nothing to rejoin.`,
+    message: `It is already the active ${activeRoleLabels[node.role]}, so there is nothing to rejoin.`,
     hint: `To rejoin ${peer.name}: ${findWayOut("unused", cluster.blueprint.name, peer.name).command}.`,
   });
 }

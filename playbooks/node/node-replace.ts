@@ -101,12 +101,12 @@ async function withNewSecrets(
     losses: [...(plan.losses ?? []), ...siteKeys.losses],
     warnings: listSentences(
       hasToken &&
-        `Whoever was root here has the fencing token: revoke it at Linode first, and give Nonet another one (see ${docsPath("reference/security.md")}).`,
+        `Anyone who had root access to this node has the fencing token: revoke it at Linode first, and give Nonet a new token (see ${docsPath("reference/security.md")}).`,
     ),
     explanation: listSentences(
       ...(plan.explanation ?? []),
       siteKeys.unrotated,
-      !hasToken && "The fencing token is on admin1 only, and stays.",
+      !hasToken && "The fencing token is only on admin1, and is not rotated.",
     ),
     changes: [...changes, ...(await planExchange(context, cluster)).changes],
   };
@@ -148,7 +148,7 @@ async function planReplace(
       loss.finding,
       await describePendingEdits(context.services, cluster, cluster.blueprint),
     ),
-    explanation: [`Its ${kept} stay.`, firstUpdatesNote],
+    explanation: [`The node keeps its ${kept}.`, firstUpdatesNote],
     risk: loss.risk,
     impact: addOutage(preparation, impact).impact,
     losses: [
@@ -171,6 +171,6 @@ async function assessLoss(
 ): Promise<DataLoss> {
   const peer = peerOf(cluster, node);
   const { data } = roleSteps[node.role];
-  if (peer === undefined || data === undefined) return noLoss("It holds no data of the sites.");
+  if (peer === undefined || data === undefined) return noLoss("It holds no site data.");
   return data.assessLoss(context, { cluster, node, from: peer }, active === true);
 }

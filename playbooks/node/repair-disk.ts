@@ -17,9 +17,9 @@ import { loadNode } from "../steps/load-cluster.ts";
 const descriptions: Readonly<Record<Disposable, string>> = {
   "old logs": "rotated logs in /var/log",
   "large logs": "the content of current logs over 100 MB",
-  journal: "the journal, but for its last 50 MB",
+  journal: "the journal, except its last 50 MB",
   "package cache": "downloaded packages",
-  "binary logs": "binary logs that the other database and the backups have",
+  "binary logs": "binary logs that the other database and the backups already have",
 };
 
 /** Less is not worth the loss of a log. */
@@ -74,7 +74,7 @@ export const repairDisk = playbook({
         : `Deleted ${joinWithAnd(kinds)} on ${node.name}`;
     return {
       ok: next.length === 0,
-      verdict: `${done}; ${next.length === 0 ? "" : "it is still too full: "}${state}.`,
+      verdict: `${done}; ${next.length === 0 ? "" : "the disk is still too full: "}${state}.`,
       next,
     };
   },
@@ -95,7 +95,7 @@ async function readRoom(context: PlanContext, cluster: Cluster, node: Node): Pro
   );
   const inspect = { command: `/inspect disk ${cluster.blueprint.name} ${node.name}`, label: "Show what is large" };
   if (own === undefined) return { state: "its disk cannot be read", next: [inspect] };
-  const state = `${percent(own.bytes)} % are used, and ${formatSize(own.bytes.free)} are free`;
+  const state = `${percent(own.bytes)} % of the disk is used, and ${formatSize(own.bytes.free)} is free`;
   const isFull = checkDisks(node.name, { known: true, value: [own] }).alerts.length > 0;
   return { state, next: isFull ? [inspect, findMoreRoom(cluster, node, replies)] : [] };
 }

@@ -71,7 +71,7 @@ export const serviceRestart = playbook({
       run.step({ name, title, value: StartTimes }, async (context) => {
         const value = await readStartTimes(context, cluster, found);
         const running = Object.values(value).filter((start) => start !== null);
-        return { sentence: `${running.length} of ${found.length} run.`, value };
+        return { sentence: `${running.length} of ${found.length} running.`, value };
       });
     const before = await read("starts", "Read the start times");
     const stagesOf = (wanted: Cluster, node: Node, secrets: ClusterSecrets): Stage[] =>
@@ -83,7 +83,8 @@ export const serviceRestart = playbook({
       const after = await read("new starts", "Verify the restarts");
       const missed = found.map(nameService).filter((name) => after[name] === null || after[name] === before[name]);
       const names = joinWithAnd(nodes.map(({ name }) => name));
-      if (missed.length === 0) return { ok: true, verdict: `${input.service} was restarted on ${names}, and runs.` };
+      if (missed.length === 0)
+        return { ok: true, verdict: `${input.service} was restarted on ${names}, and is running.` };
       const next = [{ command: `/cluster status ${input.cluster}`, label: "Show status" }];
       return { ok: false, verdict: `Not restarted, or stopped again: ${nameSome(missed)}.`, next };
     });

@@ -60,7 +60,7 @@ export async function loadNodes(services: Services, blueprint: Blueprint): Promi
   throw new OpsError({
     code: "not_built",
     message: `The cluster ${name} is not ${inventory === undefined ? "built" : "completely built"}.`,
-    state: `${pluralize(Object.keys(inventory?.nodes ?? {}).length, "node")} of it exist.`,
+    state: `${pluralize(Object.keys(inventory?.nodes ?? {}).length, "node")} created so far.`,
     hint: `Run /cluster build ${name}; it continues where it stopped.`,
   });
 }

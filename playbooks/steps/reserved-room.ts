@@ -9,8 +9,8 @@ export function refuseReservedRoom(where: string, need: number, free: number, ta
   if (need === 0 || need + taken <= free) return;
   throw new OpsError({
     code: "no_room",
-    message: `There is room on ${where} for this, but not together with the runs for other sites that are under way.`,
+    message: `There is room on ${where} for this run, but not while the current runs for other sites are in progress.`,
     state: "Nothing was changed.",
-    hint: "Run the command again when they have ended; /runs list shows them.",
+    hint: "Run the command again when those runs have ended; /runs list shows them.",
   });
 }

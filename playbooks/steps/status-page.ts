@@ -19,13 +19,13 @@ function parseStatusPage({ status, body }: HttpAnswer): { readonly server?: stri
   const page = Page.safeParse(parseJson(body));
   if (!page.success) {
     return {
-      missing: status === 0 ? "The page does not answer." : `The reply (HTTP ${status}) is not the status page.`,
+      missing: status === 0 ? "The status page does not answer." : `The reply (HTTP ${status}) is not the status page.`,
     };
   }
   const { ok, server, row, file } = page.data;
   if (ok && status === 200) return { server };
   const missing = [...(row === null ? ["the database row"] : []), ...(file === null ? ["the file from storage"] : [])];
-  return { server, missing: `The page of ${server} lacks ${missing.join(" and ")}.` };
+  return { server, missing: `The status page of ${server} lacks ${missing.join(" and ")}.` };
 }
 
 /** Returns a sentence for each reply of the status page that is incomplete or missing. */

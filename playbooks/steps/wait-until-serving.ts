@@ -16,12 +16,12 @@ const timeoutMs = 60_000;
 export async function waitUntilServing(run: Run, cluster: Cluster, node: Node): Promise<void> {
   await waitForCheck(
     run,
-    nodeStep(node, "serves", "Wait for the page"),
+    nodeStep(node, "serves", "Wait for the status page"),
     (context) => checkPage(context, cluster, node),
     (sentence) => ({
       code: "does_not_serve",
       node: node.name,
-      message: `It does not serve the page: ${sentence}`,
+      message: `It does not serve the status page: ${sentence}`,
       hint: `Check nginx, PHP and the NFS mount on ${node.name}. /cluster build ${cluster.blueprint.name} repairs differences from the blueprint.`,
     }),
     timeoutMs,

@@ -32,7 +32,7 @@ export async function findLoss(
     throw new OpsError({
       code: "not_known",
       node: peer.name,
-      message: `It cannot take over from ${node.name}, because ${syncGuardUnit} does not run.`,
+      message: `It cannot take over from ${node.name}, because ${syncGuardUnit} is not running.`,
       state: "Nothing was changed.",
       hint: `Run “systemctl restart ${syncGuardUnit}” on ${peer.name}, then run this command again.`,
     });

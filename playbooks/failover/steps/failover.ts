@@ -72,11 +72,11 @@ async function describeLastMove({ services }: PlanContext, name: string, role: P
   const holders = await services.metricHistory.states(name, stateMetrics.holder(role), now - recentMs, now);
   const [before, last] = holders.slice(-2);
   if (before === undefined || last === undefined) return "";
-  return compose`It was on ${before.text} until ${asTime(last.at)}: make sure that whatever moved it to ${last.text} is fixed.`;
+  return compose`The active node was ${before.text} until ${asTime(last.at)}: make sure that the cause of the move to ${last.text} is fixed.`;
 }
 
 const describeActive = (role: PairRole, { name }: Node): string =>
-  `${name} is the active ${activeRoleLabels[role]} already; nothing is left to do.`;
+  `${name} is already the active ${activeRoleLabels[role]}; nothing is left to do.`;
 
 async function runFailover(run: Run, { name, role, to }: FailoverOptions): Promise<HelpfulResult> {
   const cluster = await loadCluster(run.services, name);

@@ -201,7 +201,7 @@ async function applyInTurns(run: Run, cluster: Cluster, roles: readonly Role[], 
         throw new OpsError({
           code: "not_whole",
           node: node.name,
-          message: `${joinWithAnd(left)} could not take up the new secrets, because a pair lacks a node or the plan did not have it.`,
+          message: `${joinWithAnd(left)} could not switch to the new secrets, because a pair is missing a node or the plan did not include this change.`,
           hint: `See /inspect all ${cluster.blueprint.name}. Then run /cluster rekey ${cluster.blueprint.name} again.`,
         });
       },
@@ -278,7 +278,7 @@ export async function planSiteKeys({ services }: PlanContext, cluster: Cluster, 
     ].map((key): Loss => ({ kind: "key", site, name: key })),
   );
   const renewal =
-    "Each site gets a new SITE_SECRET, which signs its visitors out. To read what it has encrypted, it has the former value in SITE_SECRET_PREVIOUS.";
+    "Each site gets a new SITE_SECRET, which signs its visitors out. The old value is kept in SITE_SECRET_PREVIOUS, so that the site can still decrypt its data.";
   return {
     losses,
     note: isRenewed && sites.length > 0 ? renewal : "",

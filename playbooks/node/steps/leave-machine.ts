@@ -29,16 +29,16 @@ export async function planLeavingMachine(
     throw new OpsError({
       code: "host_down",
       node: node.name,
-      message: "Linode is repairing its host, and accepts no command for the machine until then.",
+      message: "Linode is repairing its host, and accepts no command for the machine until the repair is finished.",
       state: "Nothing was changed.",
-      hint: `Linode's support ticket says how far that is. Afterwards: ${findWayOut("off", name, node.name).command}.`,
+      hint: `Linode's support ticket shows the progress of the repair. Afterwards: ${findWayOut("off", name, node.name).command}.`,
     });
   }
   await planLeave(context, cluster, node);
   const change = { field: "cluster", have: name, want: "none" };
   return planRelease(context, await findMachineRelease(context, cluster.blueprint, [node.linodeId]), {
-    summary: `Linode is repairing the host of ${node.name}, and can neither rebuild nor delete the machine. Takes it out of ${name}, so that /cluster build creates another one, with another address. No keys are rotated; that takes /cluster rekey afterwards.`,
-    impact: "No node that runs is changed.",
+    summary: `Linode is repairing the host of ${node.name}, and can neither rebuild nor delete the machine. This removes the machine from ${name}, so that /cluster build creates a new one with a different address. No keys are rotated; to rotate them, run /cluster rekey afterwards.`,
+    impact: "No running node is changed.",
     losses: await listDiskLosses(context, cluster, [node]),
     changes: [{ node: node.name, operation, key: node.label, changes: [change] }],
   });
@@ -58,7 +58,7 @@ export async function leaveMachine(run: Run, { blueprint }: Cluster, node: Node)
   });
   const result: HelpfulResult = {
     ok: true,
-    verdict: `The machine of ${node.name} no longer belongs to ${name}. No takeover is possible until a build has created another one.`,
+    verdict: `The machine of ${node.name} no longer belongs to ${name}. No takeover is possible until a build has created a new machine.`,
     manualStep: `delete ${label} in Linode's Cloud Manager once its host is back; it costs money, and has the fencing token`,
     next: [findWayOut("deleted", name, node.name)],
   };

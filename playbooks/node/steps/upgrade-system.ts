@@ -111,11 +111,11 @@ function describeNothing({ blueprint, nodes }: Cluster, os: OperatingSystem): st
 /** @param moves pairs whose active node is among the nodes */
 function describe(cluster: Cluster, order: readonly Node[], moves: readonly Role[], os: OperatingSystem): string {
   const { name } = cluster.blueprint;
-  const roles = moves.length === 0 ? "" : ` One failover each: ${joinWithAnd(moves)}.`;
+  const roles = moves.length === 0 ? "" : ` Each of these pairs fails over once: ${joinWithAnd(moves)}.`;
   const copy = movesData(cluster, order)
-    ? ` Before the databases change, a full copy of them is stored on ${adminOf(cluster).name} and tested; it stays until /cluster delete-copies ${name}.`
+    ? ` Before the databases change, a full copy of them is stored on ${adminOf(cluster).name} and tested; it is kept until you run /cluster delete-copies ${name}.`
     : "";
-  return `Installs ${systems[os].name} on ${pluralize(order.length, "node")}, one at a time: ${order.map((node) => node.name).join(", ")}. Each is rebuilt with new disks while the others serve; its name, addresses and keys stay, its logs do not.${roles}${copy} To stop, cancel the run: it ends after the current node.${describeWayBack(cluster, order, os)}`;
+  return `Installs ${systems[os].name} on ${pluralize(order.length, "node")}, one at a time: ${order.map((node) => node.name).join(", ")}. Each is rebuilt with new disks while the others serve; it keeps its name, addresses and keys, but loses its logs.${roles}${copy} To stop, cancel the run: it ends after the current node.${describeWayBack(cluster, order, os)}`;
 }
 
 /** Until which step one can go back, and how. */
@@ -129,15 +129,15 @@ function describeWayBack(cluster: Cluster, order: readonly Node[], os: Operating
   const until =
     last.length === 0
       ? ""
-      : `; a pair goes back only until its second node is rebuilt (${joinWithAnd(last.map((node) => node.name))})`;
-  return ` To go back: /cluster upgrade ${cluster.blueprint.name} ${old}${until}.`;
+      : `; a pair can be downgraded only until its second node is rebuilt (${joinWithAnd(last.map((node) => node.name))})`;
+  return ` To downgrade: /cluster upgrade ${cluster.blueprint.name} ${old}${until}.`;
 }
 
 /** Gives nodes another operating system, one after the other. */
 export async function upgradeSystem(run: Run, name: string, os: OperatingSystem): Promise<HelpfulResult> {
   const cluster = await loadAppliedCluster(run.services, name);
   return changeCluster(run, cluster, async (measure) => {
-    const step = { name: "systems", title: "Compare the systems of the nodes", value: z.array(z.string()) };
+    const step = { name: "systems", title: "Compare the nodes' operating systems", value: z.array(z.string()) };
     const due = await run.step(step, () => {
       const value = findDue(cluster, os).map((node) => node.name);
       return Promise.resolve({ sentence: `To reinstall: ${value.join(", ") || "no node"}.`, value });

@@ -72,10 +72,10 @@ export function findService(
   const { name } = cluster.blueprint;
   throw new OpsError({
     code: "unknown_service",
-    message: `Nonet restarts no service ${service} on ${node ?? (role === undefined ? name : `the ${role} nodes`)}${suggestName(service, names)}.`,
+    message: `Nonet cannot restart a service named ${service} on ${node ?? (role === undefined ? name : `the ${role} nodes`)}${suggestName(service, names)}.`,
     state: "Nothing was changed.",
     hint: /^(?:nfs|drbd)/.test(service)
-      ? `Pacemaker runs the storage; /failover nfs ${name} starts it anew on the other node.`
-      : `It restarts ${joinWithAnd(names) || "nothing there"}.`,
+      ? `Pacemaker manages the storage; /failover nfs ${name} restarts it on the other node.`
+      : `Nonet can restart ${joinWithAnd(names) || "nothing there"}.`,
   });
 }

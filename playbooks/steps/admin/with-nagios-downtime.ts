@@ -47,7 +47,7 @@ async function setDowntime(run: Run, cluster: Cluster, node: Node, scheduled: bo
       const { code, message } = toFailure(error);
       if (["superseded", "node_claimed"].includes(code)) throw error;
       const consequence = scheduled ? "expect alerts from Nagios" : "the downtime expires after an hour";
-      return { sentence: `Nagios did not accept it (${message}); ${consequence}.` };
+      return { sentence: `Nagios did not accept the request (${message}); ${consequence}.` };
     }
   });
 }

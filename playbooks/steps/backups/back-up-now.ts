@@ -80,5 +80,5 @@ const backupFailedError = ({ blueprint: { name } }: Cluster, source: BackupSourc
     state: "The live site is unchanged.",
     hint:
       `See /backup status ${name}. ` +
-      "Restoring an earlier time needs no new backup, unless it replaces the live site.",
+      "Restoring to an earlier time needs no new backup, unless it replaces the live site.",
   });

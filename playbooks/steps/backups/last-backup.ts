@@ -36,9 +36,9 @@ export async function describeLastBackup(context: PlanContext, name: string): Pr
     if (range === undefined) return `No node can make a last backup of the ${source}. ${describeLoss(source)}`;
     const left =
       range.until === null
-        ? "there is none"
-        : `the newest is from ${formatAgo(Math.max(0, context.services.clock.now() - range.until))}`;
-    return `The ${source} get a last backup; ${left}.`;
+        ? "there is no backup yet"
+        : `the newest backup so far is from ${formatAgo(Math.max(0, context.services.clock.now() - range.until))}`;
+    return `The ${source} will be backed up one last time; ${left}.`;
   };
   return joinSentences(...(await Promise.all(sources.map(describe))));
 }

@@ -10,8 +10,8 @@ import { joinLines } from "../join-text.ts";
 /** Why a record is switched, needs nothing, or is left to people; each with its words for a plan. */
 const reasons = {
   old_address: "Nonet switches it at Linode",
-  new_address: "has the new address already",
-  alias: "follows that name",
+  new_address: "already has the new address",
+  alias: "is an alias, and follows its target",
   ipv6: "you must delete it, because the public address is IPv4 only",
   other_target: "you must change it, or the proxy or name that it points to",
   zone_not_allowed: "you must change it, because “zones” in nonet.yaml leaves its zone out",
@@ -115,7 +115,7 @@ export function switchDomains(run: Run, cluster: Cluster, from: readonly string[
       switched: [...switched],
       left: listDomains(left),
       stale: change.stale.length === 0 ? null : describeStaleDomains(change),
-      advice: lines.length === 0 ? "" : joinLines(`These names must lead to ${address}:`, ...lines),
+      advice: lines.length === 0 ? "" : joinLines(`These names must point to ${address}:`, ...lines),
     };
     const sentence =
       switched.size === 0 ? "No record was changed." : `Pointed ${joinWithAnd([...switched])} to ${address}.`;

@@ -58,9 +58,9 @@ async function describeLostCaches(
     .filter((site) => !inFile.includes(site))
     .map((site) => `/site change ${blueprint.name} ${site} cache=on`);
   const warning = joinSentences(
-    `Turns off the page cache of ${joinWithAnd(unasked)}, because a site has it only if it asks for it.`,
-    inFile.length > 0 && `To keep it, give ${joinWithAnd(inFile)} “cache: true” in nonet.yaml.`,
-    commands.length > 0 && `To have it again, run ${joinWithAnd(commands)} afterwards.`,
+    `Turns off the page cache of ${joinWithAnd(unasked)}, because a site is cached only if its settings turn the cache on.`,
+    inFile.length > 0 && `To keep the cache, set “cache: true” for ${joinWithAnd(inFile)} in nonet.yaml.`,
+    commands.length > 0 && `To turn the cache on again, run ${joinWithAnd(commands)} afterwards.`,
   );
   return {
     losses: lost.map(({ name }) => ({ kind: "setting", site: name, name: "cache" })),

@@ -85,7 +85,7 @@ async function compareConfiguration(context: PlanContext, cluster: Cluster, to: 
       return {
         finding: `${to.name} is configured correctly. /cluster build ${name} applies the pending changes to both.`,
       };
-    return blockingFinding("not_as_declared", `Not as declared: ${joinWithAnd(different)}.`, hint);
+    return blockingFinding("not_as_declared", `Not configured as declared: ${joinWithAnd(different)}.`, hint);
   } catch (error) {
     context.signal.throwIfAborted();
     return blockingFinding("not_known", `The configuration could not be read: ${toFailure(error).message}`, hint);

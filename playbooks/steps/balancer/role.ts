@@ -40,12 +40,12 @@ async function checkBalancerLeave(context: PlanContext, cluster: Cluster, node: 
   const isRefused = leave.refusal !== undefined && leave.refusal.code !== "no_holder";
   if (isRefused || !isOnlyEntrance(cluster, node)) return leave;
   const { online } = await readFact(context, cluster, peerOf(cluster, node) ?? node, pairStatus);
-  return { finding: `Nothing takes over from ${node.name}.`, stopsSites: true, member: online[node.name] === true };
+  return { finding: `No node can take over from ${node.name}.`, stopsSites: true, member: online[node.name] === true };
 }
 
 const checkBgp = (node: Node): HealthCheck =>
   declareCheck("BGP", node, bgpSessionCount, (count) =>
-    count > 0 ? null : "No BGP session with a route server opens.",
+    count > 0 ? null : "No BGP session with a route server can be established.",
   );
 
 /**
@@ -54,5 +54,5 @@ const checkBgp = (node: Node): HealthCheck =>
  */
 const checkForwarding = (node: Node): HealthCheck =>
   declareCheck("page", node, httpGet(`http://${node.privateIp}${livenessPath}`, 1, 10), ([answer]) =>
-    answer?.status === 200 ? null : `It reaches no web server (status ${answer?.status ?? 0}).`,
+    answer?.status === 200 ? null : `It cannot reach any web server (status ${answer?.status ?? 0}).`,
   );

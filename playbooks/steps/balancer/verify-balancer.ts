@@ -25,7 +25,7 @@ export async function verifyBalancer(run: Run, cluster: Cluster, lb: Node, suffi
     (sentence) => ({
       code: "does_not_balance",
       node: lb.name,
-      message: `It does not serve the page from all web servers: ${sentence}`,
+      message: `It does not serve the status page from every web server: ${sentence}`,
       hint: `Check nginx on ${lb.name} and the named web server, then run the same command again; it continues here.`,
     }),
     timeoutMs,

@@ -55,7 +55,7 @@ export async function waitUntilApplied(
     hasWaited = true;
     const state = await readFact(context, cluster, node, databaseState);
     if (state?.source?.applies !== "Yes")
-      return { ok: false, sentence: `${node.name} does not replicate.`, isFinal: true };
+      return { ok: false, sentence: `${node.name} is not replicating.`, isFinal: true };
     const { work, progress } = await readApplier(context, cluster, node, state);
     await onWork?.(work);
     return { ok: false, sentence: `${describeLag(node, state, describeApplier(work))}.`, progress };

@@ -52,7 +52,7 @@ async function reportComparison(
   const next = [findWayOut("unequal", cluster.blueprint.name, comparison.standby)];
   if (wasActive === active && (await isActive(context, cluster, findNode(cluster, active))))
     return { findings, diff, next };
-  const doubt = `${wasActive} was active when that was found, and the roles may have changed; either copy may have rows that you need, so look at both before /repair standby`;
+  const doubt = `${wasActive} was active when the difference was found, and the roles may have changed; either database may have rows that you need, so check both before you run /repair standby`;
   return { findings: [...findings, createFinding("note", doubt)], diff, next };
 }
 
@@ -75,7 +75,7 @@ export async function describeDoubtfulTables(context: PlanContext, cluster: Clus
   return joinSentences(
     await describeDifferentTables(context, cluster),
     open.length > 0 &&
-      `New or altered, and not compared yet: ${nameSome(open.map(({ name }) => name))}. A failover may change values that a migration has filled in.`,
+      `These tables are new or altered, and have not been compared yet: ${nameSome(open.map(({ name }) => name))}. A failover may change values that a migration has filled in.`,
   );
 }
 
@@ -99,7 +99,7 @@ export async function compareTables(context: PlanContext, cluster: Cluster): Pro
     const limit =
       progress?.facts === "ended"
         ? createFinding("note", "tables are compared at most once in 10 minutes")
-        : createFinding("unknown", `a comparison of the tables was at work ${formatAgo(age)} and has no result yet`);
+        : createFinding("unknown", `a comparison of the tables was running ${formatAgo(age)} and has no result yet`);
     return { ...last, findings: [limit, ...last.findings] };
   }
   const noteProgress = () => snapshots.keep(name, progressSnapshot, null);

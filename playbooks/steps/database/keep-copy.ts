@@ -50,7 +50,7 @@ export async function checkCopyRoom(context: PlanContext, cluster: Cluster): Pro
     node: full.node.name,
     message: `Not enough disk space for a copy of the databases: ${formatSize(full.need)} required, ${formatSize(full.free)} free.`,
     state: "No data was changed.",
-    hint: `Free space there, or give it a larger machine: /cluster scale ${cluster.blueprint.name} ${full.node.role} PLAN. Earlier copies are in ${keptFolder} of ${keeper.name}; /cluster delete-copies deletes them.`,
+    hint: `Free up space on that node, or give it a larger machine: /cluster scale ${cluster.blueprint.name} ${full.node.role} PLAN. Earlier copies are in ${keptFolder} on ${keeper.name}; /cluster delete-copies deletes them.`,
   });
 }
 

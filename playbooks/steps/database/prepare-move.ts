@@ -35,7 +35,7 @@ export async function describeMoveWaits(context: PlanContext, cluster: Cluster):
     if (!state) return [];
     if (!state.readOnly) return describeLongWork(open);
     const blockers = listBlockers(open).filter(mayEnd);
-    const ending = blockers.length > 0 && `It ends ${nameSessions(blockers)} on ${node.name}.`;
+    const ending = blockers.length > 0 && `Nonet will terminate ${nameSessions(blockers)} on ${node.name}.`;
     return [describeCatchUp(node, state), ending];
   });
   return joinSentences(...sentences);
@@ -56,7 +56,7 @@ export async function prepareDatabaseMove(
   const describeState = () => joinSentences(...done, "The active role was not moved.");
   const end = async (node: Node, work: readonly OpenTransaction[]) => {
     for (const one of work.filter(mayEnd))
-      if (await endSession(context, cluster, node, one)) done.add(`Ended ${nameSessions([one])} on ${node.name}.`);
+      if (await endSession(context, cluster, node, one)) done.add(`Terminated ${nameSessions([one])} on ${node.name}.`);
   };
   const waitForStandby = async () => {
     const outcome = await catchUp(context, cluster, to, (work) => end(to, listBlockers(work)));
@@ -76,9 +76,9 @@ export async function prepareDatabaseMove(
     throw new OpsError({
       code: "busy",
       node: from.name,
-      message: `A write neither advances nor can be ended: ${nameSessions(stuck)}.`,
+      message: `A write is stuck and cannot be terminated: ${nameSessions(stuck)}.`,
       state: describeState(),
-      hint: `See /db sessions ${cluster.blueprint.name}, and run the command again when it is gone.`,
+      hint: `See /db sessions ${cluster.blueprint.name}, and run the command again when that write has ended.`,
     });
   }
   await waitForStandby();

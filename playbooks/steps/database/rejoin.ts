@@ -90,10 +90,11 @@ export async function confirmDivergence(
   const saved = difference.orphans.length === 0 ? null : await saveOrphans(run, pair, difference, location);
   const file = saved !== null && saved.count > 0 ? saved.path : null;
   if (!(await confirmReseed(run, pair, difference, saved, histories))) {
-    const kept = file === null ? "" : ` Its own logged transactions are saved in ${file}, also on ${active.name}.`;
+    const kept =
+      file === null ? "" : ` Its own logged transactions are saved in ${file}, with a copy on ${active.name}.`;
     const refusal = histories.wasFiltered
-      ? `${node.name} runs, but cannot take over: it may lack rows, because of a replication filter.${kept}`
-      : `${node.name} runs, but does not replicate: ${describeDivergence(difference, node, active)}.${kept}`;
+      ? `${node.name} is running, but cannot take over: it may lack rows, because of a replication filter.${kept}`
+      : `${node.name} is running, but not replicating: ${describeDivergence(difference, node, active)}.${kept}`;
     return { refusal };
   }
   if (file === null) return {};

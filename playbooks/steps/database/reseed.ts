@@ -104,15 +104,15 @@ export async function tryCopy(run: Run, cluster: Cluster, node: Node): Promise<v
   const from = peerOf(cluster, node);
   if (from?.role !== "db") return;
   await run.step(
-    { name: `try copy for ${node.name}`, title: `Try a copy of ${from.name}`, node: from.name },
+    { name: `try copy for ${node.name}`, title: `Test copying from ${from.name}`, node: from.name },
     async (context) => {
       await pipeNodes(context, cluster, [from, sendSample], [from, receiveSample]).catch((error: unknown) => {
         const failure = toFailure(error);
-        const message = `It cannot be copied, so ${node.name} keeps its disks: ${failure.message}`;
+        const message = `Its data cannot be copied, so ${node.name} keeps its disks: ${failure.message}`;
         throw new OpsError({ ...failure, message, cause: error });
       });
       await backUpBinaryLogs(context, cluster, `${run.id}-${node.name}`);
-      return { sentence: "A copy of its system tables arrived whole." };
+      return { sentence: "A copy of its system tables arrived intact." };
     },
   );
 }
@@ -176,7 +176,7 @@ export async function checkCopy(
   const lack = [own, completion].find(({ need, free }) => need > free);
   if (lack === undefined) return own;
   const { name } = cluster.blueprint;
-  const otherWay = lack === own ? ` Or erase its old data first: /node replace ${name} ${node.name}.` : "";
+  const otherWay = lack === own ? ` Or erase the node's old data first: /node replace ${name} ${node.name}.` : "";
   throw new OpsError({
     code: "no_room",
     node: lack.node.name,
@@ -218,7 +218,7 @@ export async function reseed(run: Run, pair: ReturningNode, { isOlder, keptIn }:
   await run.step({ name: "stop database for the copy", title: `Stop MariaDB on ${node.name}` }, async (context) => {
     await requireWriterAlone(context, pair);
     const { changed } = await convergeNode(context, cluster, from, banDatabase(node, true));
-    return { sentence: `${from.name} goes on alone.`, changed: changed.length };
+    return { sentence: `${from.name} continues alone.`, changed: changed.length };
   });
   await waitForCheck(
     run,
@@ -292,7 +292,7 @@ function describeLoss(node: string, { count, purged }: SavedOrphans, acknowledge
   const unsaved = pluralize(Number(countTransactions(purged)), "transaction");
   const sentences = [
     count > 0 && `${pluralize(count, "transaction")} of ${node} will remain only in the saved file.`,
-    purged.length > 0 && `${unsaved} will be lost for good: the binary logs of ${node} no longer go back that far.`,
+    purged.length > 0 && `${unsaved} will be lost permanently: the binary logs of ${node} no longer go back that far.`,
     describeAcknowledgedWrites(acknowledged),
   ];
   return sentences.filter(Boolean).join(" ");

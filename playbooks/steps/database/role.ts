@@ -52,7 +52,7 @@ async function assessLoss(
 
 const checkReplication = (node: Node): HealthCheck =>
   declareCheck(`replication to ${node.name}`, node, databaseState, (state) =>
-    state?.source?.receives === "Yes" && state.source.applies === "Yes" ? null : `${node.name} does not replicate.`,
+    state?.source?.receives === "Yes" && state.source.applies === "Yes" ? null : `${node.name} is not replicating.`,
   );
 
 /**

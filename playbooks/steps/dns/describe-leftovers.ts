@@ -30,11 +30,11 @@ function adviseOn(left: Extract<Leftover, { record: unknown }>): string {
     case "unchecked":
       return "delete it yourself, unless another site is an alias of it. Nonet could not look that up.";
     case "unplanned":
-      return "delete it yourself, because the approved plan did not have it.";
+      return "delete it yourself, because the approved plan did not include it.";
     case "failed":
       return `delete it yourself, because Nonet could not. ${left.message}`;
     case "spf":
-      return "take the deleted machines' addresses out of it, or their next owner may send mail in your name.";
+      return "remove the deleted machines' addresses from it, or their next owner may send mail in your name.";
     case "dependent":
       return `change it, because ${left.name} loses its address${left.record.type === "MX" ? " and receives no mail" : ""}.`;
     case "reserved":
@@ -42,7 +42,7 @@ function adviseOn(left: Extract<Leftover, { record: unknown }>): string {
     case "needed":
       return `stays, because ${left.name} needs it.`;
     case "shared":
-      return `stays, and still leads ${left.name} to the cluster.`;
+      return `stays, and still points ${left.name} to the cluster.`;
     case "alias":
       return `stays, and follows ${left.name}.`;
   }

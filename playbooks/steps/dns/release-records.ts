@@ -71,7 +71,7 @@ export async function planRelease(context: PlanContext, release: Release, plan: 
   const losses = [...new Set(records.map(({ name }) => name))].map((name): Loss => ({ kind: "dns", name }));
   const { urgent = [], harmless = [] } = Object.groupBy(left, (one) => (needsAction(one) ? "urgent" : "harmless"));
   const lines = describeLeftovers(release, urgent);
-  const warning = lines.length > 0 && joinSentences("Nonet leaves these DNS records to you.", ...lines);
+  const warning = lines.length > 0 && joinSentences("Nonet leaves these DNS records for you to handle.", ...lines);
   return {
     ...plan,
     changes: [...(plan.changes ?? []), ...changes],
@@ -147,20 +147,20 @@ function describeOutcome(release: Release, deleted: readonly ZoneRecord[], left:
   const ttlMs = Math.max(0, ...deleted.map(({ ttlSeconds }) => ttlSeconds)) * 1000;
   return listSentences(
     deleted.length > 0 &&
-      `Deleted at Linode: ${deleted.map(formatRecord).join(", ")}. Resolvers may remember that address for ${formatDuration(ttlMs)}.`,
+      `Deleted at Linode: ${deleted.map(formatRecord).join(", ")}. Resolvers may cache the old address for ${formatDuration(ttlMs)}.`,
     returning.length > 0 &&
       `The next build or restore of ${blueprint.name} adds the records of ${nameSome(returning)} again.`,
     ...describeLeftovers(release, left),
     served === undefined &&
       publicAddresses.length > 0 &&
-      `Linode gives ${joinWithOr(publicAddresses)} to another customer, so no record or proxy elsewhere may point there.`,
+      `Linode will give ${joinWithOr(publicAddresses)} to another customer, so make sure that no record or proxy elsewhere points there.`,
   );
 }
 
 /** Adds to a result what has become of the records. */
 export function reportRelease(result: HelpfulResult, released: ReleasedRecords | null): HelpfulResult {
   if (released === null || released.lines.length === 0) return result;
-  const manualStep = listSentences(result.manualStep, "see to the DNS records below").join("; ");
+  const manualStep = listSentences(result.manualStep, "review the DNS records below").join("; ");
   return {
     ...result,
     text: joinLines(result.text, ...released.lines),

@@ -71,7 +71,7 @@ export function returnRecords(run: Run, { blueprint, floating }: Cluster): Promi
           await context.services.cloud.addDomainRecord(name, { type: "A", value: address, ttlSeconds }, context);
           added.push(name);
         } else if (wasPublic) missing.push(`${name} has no DNS record: add an A record with ${address}.`);
-        else missing.push(`${name} has no DNS record: it pointed at ${value}, a machine that is deleted.`);
+        else missing.push(`${name} has no DNS record: it pointed at ${value}, a machine that has been deleted.`);
       });
       if (done.known) settled.push(name);
       else missing.push(`${name} has no DNS record: ${done.why} /cluster build ${blueprint.name} tries again.`);

@@ -2,7 +2,7 @@ import { isFine, summarizeFindings, type Finding } from "#cluster/observation/fi
 
 const words = {
   Firewall: { subject: "The firewall", repaired: "now has the declared rules" },
-  Replication: { subject: "Replication", repaired: "is in order again" },
+  Replication: { subject: "Replication", repaired: "is healthy again" },
 } as const;
 
 /** A node that could not be read, such as one that was off, shows nothing about its firewall or its replication. */
@@ -30,5 +30,5 @@ export function compareFindings(
   const now = listMessages(after);
   if (selectProblems(after).length === 0) return [`${subject} could not be checked completely: ${now}.${history}`];
   if (now === listMessages(before)) return [`${subject} has the same problem as before: ${now}.`];
-  return [`${subject} has a problem: ${now}.${isFine(before) ? " It was in order before this run." : history}`];
+  return [`${subject} has a problem: ${now}.${isFine(before) ? " It was healthy before this run." : history}`];
 }

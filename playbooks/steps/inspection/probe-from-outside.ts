@@ -26,7 +26,10 @@ export async function probeFromOutside(
   const probes = `${wanted.length * ports.length} probes`;
   const found = await scanner.scan(targets, signal);
   if (found !== null)
-    return { wrong: reachabilityMismatches("The internet", wanted, found), sentence: `So do ${probes} from outside.` };
+    return {
+      wrong: reachabilityMismatches("The internet", wanted, found),
+      sentence: `The ${probes} from outside also match.`,
+    };
 
   const own = (await scanner.scanAsOperator?.(targets, signal)) ?? null;
   if (own === null) return { wrong: [], sentence: "Nothing was probed from outside." };
@@ -36,7 +39,7 @@ export async function probeFromOutside(
   // routers answer on some ports themselves.
   const sentence =
     difference === undefined
-      ? `So do ${probes} from Nonet's own address; to probe SSH and SFTP as a stranger, set NONET_SCAN_FROM.`
+      ? `The ${probes} from Nonet's own address also match; to probe SSH and SFTP from an untrusted address, set NONET_SCAN_FROM.`
       : `Not confirmed from outside, perhaps because of Nonet's own network: ${difference}`;
   return { wrong: [], sentence };
 }

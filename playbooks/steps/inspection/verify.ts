@@ -138,11 +138,11 @@ async function verifyFlows(context: PlanContext, whole: Cluster, fresh: readonly
   if (wrong.length > 0) {
     return {
       ok: false,
-      sentence: `${pluralize(wrong.length, "port probe")} did not match the flow matrix: ${wrong[0]}`,
+      sentence: `${pluralize(wrong.length, "port probe")} did not match the declared firewall rules: ${wrong[0]}`,
     };
   }
   const probes = fromNodes.reduce((sum, one) => sum + one.probes, 0);
-  const sentence = `${probes} port probes between ${cluster.nodes.length} nodes match the flow matrix. ${fromOutside.sentence}`;
+  const sentence = `${probes} port probes between ${cluster.nodes.length} nodes match the declared firewall rules. ${fromOutside.sentence}`;
   return { ok: true, sentence };
 }
 

@@ -69,7 +69,7 @@ export function checkRegions(regions: readonly CloudRegion[], blueprint: Bluepri
   if (blueprint.regions.cluster === blueprint.regions.admin) {
     throw new OpsError({
       code: "bad_region",
-      message: `The admin node must be in another region than the cluster, but both are in ${blueprint.regions.admin}.`,
+      message: `The admin node must be in a different region from the cluster, but both are in ${blueprint.regions.admin}.`,
       hint: "It has the third quorum vote and runs Nagios, so it must survive an outage of the cluster's data centre: change regions.admin.",
     });
   }
@@ -144,5 +144,5 @@ export function describeUnknownPrices(blueprint: Blueprint, prices: Prices): str
     ({ type, region }) => prices.get(priceKey(type, region))?.monthlyUsd === null,
   );
   const types = [...new Set(unpriced.map(({ type }) => type))];
-  return types.length === 0 ? "" : `The price of ${joinWithAnd(types)} is unknown: Linode names none.`;
+  return types.length === 0 ? "" : `The price of ${joinWithAnd(types)} is unknown: Linode does not list a price.`;
 }

@@ -43,7 +43,7 @@ export async function checkGrants(cloud: Cloud, context: CloudContext): Promise<
   if (grants === null) return "";
   // Linode's API reference reserves tags for unrestricted users, while Cloud Manager lets some restricted ones set them.
   if (grants.mayCreateNodes !== false)
-    return "The Linode token belongs to a restricted user, whom Linode may refuse the tags and placement groups of new machines.";
+    return "The Linode token belongs to a restricted user, so Linode may refuse to set tags and placement groups for new machines.";
   throw new OpsError({
     code: "cloud_forbidden",
     message: "The Linode token belongs to a restricted user who may not create Linodes.",

@@ -41,6 +41,6 @@ export async function checkFirstMachine(
     node: node.name,
     message: `A cluster cannot be built from ${image} in ${node.region}: ${problems.join("; ")}.`,
     state: `${node.label} exists and costs money; no further machine was created.`,
-    hint: `If a mirror was down, run the same command again. Otherwise report it with “nonet doctor --report FILE”, and delete ${removal}.`,
+    hint: `If a mirror was down, run the same command again. Otherwise report the problem with “nonet doctor --report FILE”, and delete ${removal}.`,
   });
 }

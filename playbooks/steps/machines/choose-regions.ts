@@ -100,11 +100,11 @@ function noRegionError(
     code: "bad_region",
     message:
       wanted === undefined
-        ? `No two other regions on the continent of ${cluster} take the machines of ${name} and its admin1 now.`
-        : `No region besides ${wanted} and ${cluster} is open, works and has the plan of admin1 of ${name} in stock.`,
+        ? `The continent of ${cluster} does not currently have two other regions that can host the machines of ${name} and its admin1.`
+        : `No region besides ${wanted} and ${cluster} is open to this account, is working, and has the Linode plan for admin1 of ${name} in stock.`,
     state: "Nothing was changed.",
     hint: joinSentences(
-      near.length > 0 && `Ask Linode's support to open what is closed to this account: ${near.join(", ")}.`,
+      near.length > 0 && `Ask Linode's support to open these regions to this account: ${near.join(", ")}.`,
       wanted === undefined &&
         others.length > 0 &&
         `Or add a region to the command, which lets data leave the continent: ${others.join(", ")}.`,
@@ -129,6 +129,6 @@ export async function describeMove(
     ...describeCrossing(map, from, to, "the sites"),
     ...(backups === null ? [] : describeCrossing(map, to, backups, "the backups, which stay where they are")),
     backups === to &&
-      `The backups are in ${backups}, too. While that region is down, the sites can be restored nowhere.`,
+      `The backups are in ${backups}, too. While that region is down, the sites cannot be restored anywhere.`,
   );
 }

@@ -131,7 +131,7 @@ async function chooseGroup(context: PlanContext, blueprint: Blueprint, plan: Nod
 const describeGroupRefusal = ({ groupRefusal }: { readonly groupRefusal?: string }): string =>
   groupRefusal === undefined
     ? ""
-    : ` It may share a host, because the attempt with a placement group failed. ${groupRefusal}`;
+    : ` It may share a host with another node, because creating it in a placement group failed. ${groupRefusal}`;
 
 /** People may have switched it off on purpose. */
 async function hasDrainedMachine(

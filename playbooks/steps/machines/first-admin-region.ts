@@ -28,7 +28,7 @@ export async function loadPlacedBlueprint(context: PlanContext, name: string): P
     code: "bad_region",
     message: `Linode has no other region for admin1 on the continent of ${blueprint.regions.cluster}.`,
     state: "Nothing was changed.",
-    hint: `Name one as “regions.admin” of ${name} in nonet.yaml, and reload Nonet.`,
+    hint: `Set a region as “regions.admin” of ${name} in nonet.yaml, and reload Nonet.`,
   });
 }
 

@@ -185,9 +185,9 @@ function describe(order: readonly Resize[], { name, storageMb }: Blueprint): str
   return joinSentences(
     planned.length > 0 && `Changes the Linode plan of ${joinWithAnd(planned)}.`,
     grown.length > 0 && `Enlarges the storage disk of ${joinWithAnd(grown)} to ${formatStorage(storageMb)}.`,
-    `${order.length === 1 ? "It is" : "One after the other, each is"} off for ${planned.length > 0 ? "20 minutes or more" : "some minutes"} while the others serve.`,
+    `${order.length === 1 ? "The node is" : "One at a time, each node is"} off for ${planned.length > 0 ? "20 minutes or more" : "several minutes"} while the others serve.`,
     order.some(({ node, have }) => node.type !== have && ["web", "db"].includes(node.role)) &&
-      "The settings of PHP and MariaDB follow the memory.",
+      "The PHP and MariaDB settings are adjusted to the new memory size.",
     order.some(({ node, have }) => node.role === "web" && !canShareGroup(have, node.type)) &&
       `The web servers leave their placement group, which cannot mix these plans; run /cluster spread ${name} afterwards.`,
     newMb > 0 && describeSync(newMb),
@@ -201,13 +201,13 @@ export function describeResizeImpact(resizes: readonly Resize[]): string {
   const failovers = moves.map((role) => `One ${role} failover. ${roleSteps[role].move.impact}`);
   if (failovers.length > 0) return joinSentences(...failovers);
   return resizes.length === 0
-    ? "None; no machine changes."
+    ? "None; no machine is changed."
     : "No outage expected, but less redundancy while a node is off.";
 }
 
 /** DRBD synchronizes at most 50 MB/s (`resync-rate` in `desired/replicated-disk.ts`). */
 const describeSync = (megabytes: number): string =>
-  `The new space is synchronized at the end, for at least ${pluralize(Math.ceil(megabytes / 3000), "minute")}; until then, no node can take over the storage.`;
+  `The new space is synchronized at the end, which takes at least ${pluralize(Math.ceil(megabytes / 3000), "minute")}; until then, no node can take over the storage.`;
 
 /** Checks that the files of a node fit on the disk of a smaller plan, with a tenth to spare. */
 async function checkRoom(context: PlanContext, cluster: Cluster, node: Node, prices: Prices): Promise<void> {
@@ -224,7 +224,7 @@ async function checkRoom(context: PlanContext, cluster: Cluster, node: Node, pri
   throw new OpsError({
     code: "disk_too_full",
     node: node.name,
-    message: `Its files take ${formatSize(used)}, too much for what ${node.type} has for the system (${formatSize(room)}).`,
+    message: `Its files take up ${formatSize(used)}, too much for the system disk of ${node.type} (${formatSize(room)}).`,
     state: "Nothing was changed.",
     hint: "Choose a larger plan, or remove files first.",
   });

@@ -22,7 +22,7 @@ const losses: Record<Node["role"], string> = {
   nfs: "Writes that were acknowledged are kept.",
   lb: "Open connections through it close.",
   web: "Requests in progress on it fail; the other web servers keep serving.",
-  admin: "Nagios and the third vote of all pairs are unavailable meanwhile.",
+  admin: "Nagios and the third quorum vote of all pairs are unavailable meanwhile.",
 };
 
 /**
@@ -45,7 +45,7 @@ export async function planPowerRestart(
       hint: `Boot it and return it to service: ${findWayOut("off", name, node.name).command}.`,
     });
   }
-  const change = { field: "power", have: "on, without an answer", want: "off, then on" };
+  const change = { field: "power", have: "on, but not answering", want: "off, then on" };
   return {
     summary: joinSentences(
       `${node.name} does not answer (${silence}). Cuts its power through Linode, boots it again and returns it to service.`,
@@ -58,7 +58,7 @@ export async function planPowerRestart(
 async function describeEffects(context: PlanContext, cluster: Cluster, node: Node): Promise<string> {
   if (isOnlyEntrance(cluster, node)) return entranceOutage;
   if (await hasOnlyGoodCopy(context, cluster, node)) {
-    return "It has the only good copy, so its peer does not take over: their service is down until it is back.";
+    return "It has the only good copy of the data, so its peer does not take over: the pair's service is down until the node is back.";
   }
   return joinSentences(await describePeer(context, cluster, node), losses[node.role]);
 }
@@ -67,7 +67,8 @@ async function describePeer(context: PlanContext, cluster: Cluster, node: Node):
   const peer = peerOf(cluster, node);
   if (peer === undefined) return "";
   const status = await queryFact(context, cluster, peer, pairStatus);
-  if (!status.known) return `${peer.name} does not answer either, so their service is down until ${node.name} is back.`;
+  if (!status.known)
+    return `${peer.name} does not answer either, so the pair's service is down until ${node.name} is back.`;
   const holder = currentHolder(status.value);
   if (holder === undefined) return `Neither it nor ${peer.name} is active now.`;
   return holder === node.name ? `${peer.name} takes over meanwhile.` : `${peer.name} stays active.`;
@@ -104,7 +105,7 @@ export function restartByPower(run: Run, cluster: Cluster, node: Node): Promise<
 async function checkTakeover(context: PlanContext, cluster: Cluster, node: Node, peer: Node): Promise<Condition> {
   const active = await checkActive(context, cluster, peer);
   if (active.ok || !(await hasOnlyGoodCopy(context, cluster, node))) return active;
-  return { ok: true, sentence: `${peer.name} waits for ${node.name}, which has the only good copy.` };
+  return { ok: true, sentence: `${peer.name} waits for ${node.name}, which has the only good copy of the data.` };
 }
 
 /** Whether a node reports that it is the active one of its pair. */

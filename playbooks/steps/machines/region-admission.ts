@@ -24,7 +24,7 @@ export interface AccountRegions {
 const usualMaxVlans = 10;
 const state = "Nothing was changed.";
 const notAskedNote =
-  "Not checked whether the regions are open to this Linode account: the token may not read it (account:read_only).";
+  "Nonet did not check whether the regions are open to this Linode account: the token is not allowed to read the account (account:read_only).";
 
 /** The orders for all machines of a cluster. */
 export const listOrders = (blueprint: Blueprint): MachineOrder[] =>
@@ -89,14 +89,14 @@ function requireOpenRegion(regions: AccountRegions, id: string, orders: readonly
   if (region !== undefined && obstacle === null) return region;
   const open = listOpenRegions(regions, orders);
   const ways = [
-    ...(regions.closed?.includes(id) === true ? ["Ask Linode's support to open it."] : []),
+    ...(regions.closed?.includes(id) === true ? ["Ask Linode's support to open the region to this account."] : []),
     ...(open.length > 0 ? [`A new or restored cluster can use: ${open.join(", ")}.`] : []),
   ];
   throw new OpsError({
     code: "bad_region",
     message: `Cannot create ${joinWithAnd(orders.map(({ node }) => node))}: the region ${id} ${obstacle}.`,
     state,
-    hint: ways.join(" ") || "Ask Linode's support for a region that has this.",
+    hint: ways.join(" ") || "Ask Linode's support for a suitable region.",
   });
 }
 
@@ -114,7 +114,7 @@ async function checkPlacementGroups(
   if (maxPlacementGroups !== null && missing > 0 && existing.length + missing > maxPlacementGroups) {
     throw new OpsError({
       code: "cloud_quota",
-      message: `The Linode account may have ${pluralize(maxPlacementGroups, "placement group")} in ${id}. It has ${existing.length}, and the cluster needs ${missing} more.`,
+      message: `The Linode account is limited to ${pluralize(maxPlacementGroups, "placement group")} in ${id}. It has ${existing.length}, and the cluster needs ${missing} more.`,
       state,
       hint: "Delete groups that are not needed in Cloud Manager, or ask Linode's support for a higher limit.",
     });

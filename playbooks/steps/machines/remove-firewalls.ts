@@ -12,7 +12,7 @@ import type { Services } from "#core/run/services.ts";
 export async function removeFirewalls({ cloud }: Services, id: number, context: PlanContext): Promise<string> {
   const removed = await cloud.removeFirewalls(id, context);
   if (removed.length === 0) return "";
-  return ` Linode's firewall in front of it (${joinWithAnd(removed)}) was removed, because nodes have their own.`;
+  return ` Linode's firewall in front of it (${joinWithAnd(removed)}) was removed, because each node has its own firewall.`;
 }
 
 /** How long a node that is set up may take to answer, in milliseconds. */

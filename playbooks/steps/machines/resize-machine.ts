@@ -39,7 +39,7 @@ export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Pro
   const secrets = await services.vault.secrets(cluster.blueprint.name);
   const stages = listSizedStages(cluster, { ...node, machineType: node.type }, secrets);
   if (stages.length > 0)
-    await convergeStep(run, cluster, node, nodeStep(node, "memory", "Adapt to the memory"), stages);
+    await convergeStep(run, cluster, node, nodeStep(node, "memory", "Adjust settings to the memory size"), stages);
 }
 
 async function leaveUnfitGroup(context: PlanContext, cluster: Cluster, web: Node): Promise<void> {

@@ -46,7 +46,7 @@ export async function waitForNewBoot(
   const target = connectNode(context, cluster, node);
   const began = services.clock.monotonic();
   let lastReplyAt = began;
-  let lastError = "it still runs the same boot";
+  let lastError = "it has not rebooted yet";
   for (;;) {
     try {
       await requestRestart(target, before, context);

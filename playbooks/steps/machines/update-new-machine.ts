@@ -39,7 +39,7 @@ async function installFirstUpdates(context: PlanContext, cluster: Cluster, node:
     throw new OpsError({
       ...failure,
       message: `Its pending updates could not be installed. ${failure.message}`,
-      state: `${node.name} is not set up, and serves nobody.`,
+      state: `${node.name} is not set up, and is not in service.`,
       hint: "If a package mirror was down, run the same command again.",
     });
   });

@@ -94,7 +94,7 @@ export function describeDueMoves({ name }: Blueprint, webs: readonly WebGroup[])
   const [named, verb] = sharing.length > 0 ? [sharing, "would"] : [due, "could"];
   return listSentences(
     due.length > 0 &&
-      `The loss of one host ${verb} take ${nameWebs(named)} together with a storage node or another web server. /cluster spread ${name} keeps them apart.`,
+      `The loss of one host ${verb} take down ${nameWebs(named)} together with a storage node or another web server. /cluster spread ${name} puts them on separate hosts.`,
   );
 }
 
@@ -105,7 +105,7 @@ export function describeGroupLimits(blueprint: Blueprint, webs: readonly WebGrou
   const ungrouped = outside.filter(({ group }) => group === null);
   return listSentences(
     outside.length > 0 &&
-      `The placement group ${label} does not take ${nameWebs(outside)}, which may therefore share a host with one of its nodes.`,
-    ungrouped.length > 0 && `No group keeps ${nameWebs(ungrouped)} apart from other web servers.`,
+      `The placement group ${label} cannot hold ${nameWebs(outside)}, which may therefore share a host with a node of that group.`,
+    ungrouped.length > 0 && `No placement group keeps ${nameWebs(ungrouped)} apart from other web servers.`,
   );
 }

@@ -72,7 +72,7 @@ export async function checkLeave(run: Run, cluster: Cluster, node: Node): Promis
  * returned instead of thrown.
  */
 export function checkPause(run: Run, cluster: Cluster, web: Node): Promise<LeaveAssessment> {
-  const step = { name: `leave ${web.name}`, title: `Find a stand-in for ${web.name}`, node: web.name };
+  const step = { name: `leave ${web.name}`, title: `Find a web server to cover for ${web.name}`, node: web.name };
   return run.step({ ...step, value: LeaveAssessment }, async (context) => {
     const current = await loadCurrentStates(context, cluster);
     const working = (await listStandIns(context, current, web)).filter(({ missing }) => missing === null);

@@ -61,7 +61,7 @@ export async function planDrainEnd(
   const compared =
     own.length === 0
       ? "Its configuration matches the last build."
-      : `It gets the configuration of the last build first${isOff ? "" : `, which undoes ${pluralize(own.length, "difference")}`}.`;
+      : `The configuration of the last build is restored on it first${isOff ? "" : `, which undoes ${pluralize(own.length, "difference")}`}.`;
   return { summary: joinSentences(start, compared), changes: [state, ...own] };
 }
 
@@ -108,7 +108,7 @@ export async function bringUpToDate(run: Run, cluster: Cluster, node: Node): Pro
   await bootNode(run, cluster, node);
   const stages = stagesOf(cluster, node, await run.services.vault.secrets(cluster.blueprint.name));
   const isPlanned = hasPlannedChange(run, node, stages);
-  const step = { ...nodeStep(node, "look", "Look at the configuration"), value: z.boolean() };
+  const step = { ...nodeStep(node, "look", "Check the configuration"), value: z.boolean() };
   const needsStandby = await run.step(step, async (context) => {
     // However urgent the node's return is, an SSH key of root that was revoked meanwhile must not come back with it.
     await convergeNode(context, cluster, node, asProcedure([rootKeysStage(cluster)]));
@@ -155,7 +155,7 @@ function releaseIfNeeded(run: Run, cluster: Cluster, node: Node): Promise<void> 
     { name: "needed", title: `Check if ${node.name} is needed now`, node: node.name },
     async (context) => {
       if (!(await isNeededNow(context, cluster, node)))
-        return { sentence: "Its peer is active, so it is compared first." };
+        return { sentence: "Its peer is active, so the two nodes are compared first." };
       await convergeNode(context, cluster, node, standbyItem(node.name, false));
       await setServiceState(context, cluster, node, undefined);
       return { sentence: `Its peer is not active, so ${node.name} may take over.`, changed: 1 };
@@ -168,7 +168,7 @@ function releaseIfNeeded(run: Run, cluster: Cluster, node: Node): Promise<void> 
  * people.
  */
 export function keepState(run: Run, cluster: Cluster, node: Node): Promise<void> {
-  return run.step({ ...nodeStep(node, "keep state", "Keep the state"), isCleanup: true }, async (context) => {
+  return run.step({ ...nodeStep(node, "keep state", "Keep any drain in place"), isCleanup: true }, async (context) => {
     await enforceState(context, cluster, node);
     return { sentence: endSentence(describeDrain(await loadCurrentState(context, cluster, node))) };
   });

@@ -33,7 +33,7 @@ export function waitUntilHealthy(
     const fresh = problems.flatMap(([check, problem]) => (turn.failing.includes(check) ? [] : [problem]));
     if (fresh.length > 0) return { ok: false, sentence: fresh.join(" ") };
     const old = problems.map(([, problem]) => problem).join(" ");
-    return { ok: true, sentence: old === "" ? "Its services work." : `No new problems. As before: ${old}` };
+    return { ok: true, sentence: old === "" ? "Its services work." : `No new problems. Existing problems: ${old}` };
   };
   return waitUntilTrue(context.services, context, look, timeoutMs);
 }

@@ -43,7 +43,7 @@ export async function planReturn(context: PlanContext, cluster: Cluster, node: N
     throw new OpsError({
       code: "does_not_answer",
       node: node.name,
-      message: `Its machine runs, but does not answer: ${silence}`,
+      message: `Its machine is running, but does not answer: ${silence}`,
       hint: `If it was just fenced or booted, try again in two minutes. Otherwise power-cycle it, which also returns it to service: ${restart.command}.`,
       next: [restart],
     });
@@ -53,7 +53,7 @@ export async function planReturn(context: PlanContext, cluster: Cluster, node: N
   if (obstacles.length === 0) return null;
   const change = { field: "obstacles", have: obstacles.join(", "), want: "none" };
   return {
-    summary: `Clears what keeps Pacemaker from using ${node.name}: ${joinWithAnd(obstacles)}.`,
+    summary: `Clears what prevents Pacemaker from using ${node.name}: ${joinWithAnd(obstacles)}.`,
     changes: [
       { node: node.name, operation: "pacemaker obstacles", key: node.name, changes: [change] },
       plannedRejoin(node, "running, with problems"),

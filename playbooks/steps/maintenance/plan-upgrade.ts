@@ -54,7 +54,7 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
   return {
     summary: joinSentences(formatSummary(cluster, found, due), describeSkipped(cluster)),
     impact: joinSentences(
-      "One node at a time is out of service; an active one fails over first.",
+      "One node at a time is out of service; an active node fails over to its peer first.",
       await describeMoves(context, cluster, moved),
     ),
     changes: approved ?? [...changes.filter(isSecurity), ...changes.filter((one) => !isSecurity(one))],
@@ -125,7 +125,7 @@ function formatSummary(cluster: Cluster, found: readonly PendingUpdates[], due: 
   const held = found.filter((one) => one.held.length > 0).map((one) => `${joinWithAnd(one.held)} on ${one.node}`);
   const keptBack = found.reduce((sum, one) => sum + one.keptBack, 0);
   const notes = joinSentences(
-    "The run updates the package lists first, and asks again if there are newer updates; a run for later leaves those out.",
+    "The run updates the package lists first, and asks again if there are newer updates; a scheduled run skips the newer updates.",
     held.length > 0 && `Held packages stay as they are: ${held.join("; ")}.`,
     keptBack > 0 && `apt keeps back ${pluralize(keptBack, "package")}.`,
   );
@@ -136,6 +136,6 @@ function formatSummary(cluster: Cluster, found: readonly PendingUpdates[], due: 
   const moves = pairRoles.filter((role) =>
     nodesWith(cluster, role).every((node) => due.some((one) => one.node === node.name)),
   );
-  const roles = moves.length === 0 ? "" : ` One failover each: ${joinWithAnd(moves)}.`;
+  const roles = moves.length === 0 ? "" : ` Each of these pairs fails over once: ${joinWithAnd(moves)}.`;
   return `Installs ${pluralize(all.length, "update")} (${security} security) on ${pluralize(due.length, "node")}, one at a time: ${order}. Each node is out of service meanwhile, and keeps only one kernel that is older than the running one.${roles} ${notes}`;
 }

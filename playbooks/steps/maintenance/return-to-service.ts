@@ -49,7 +49,7 @@ export async function returnToService(
   await bootNode(run, cluster, node);
   if (isDrained(node) && !endsDrain) {
     const next = [{ ...findWayOut("unused", cluster.blueprint.name, node.name), isOptional: true }];
-    return { ok: true, verdict: `${node.name} runs, and stays drained.`, next };
+    return { ok: true, verdict: `${node.name} is running, and stays drained.`, next };
   }
   const peer = peerOf(cluster, node);
   const forPeer = peer === undefined ? null : await findSilentPeer(run, cluster, node, peer);
@@ -64,7 +64,7 @@ export async function returnToService(
   const health = await admitNode(run, cluster, node, { isRejoin: true });
   if (health.ok) return { ...followUp, ok, verdict: endSentence(`${node.name} is back in service: ${said}`) };
   const verdict = endSentence(
-    `${said.startsWith(node.name) ? said : `${node.name} runs`}, but problems remain: ${health.sentence}`,
+    `${said.startsWith(node.name) ? said : `${node.name} is running`}, but problems remain: ${health.sentence}`,
   );
   const others = health.next.filter(({ command }) => command !== again.command);
   return { ...followUp, ok: false, verdict, next: others.length > 0 ? others : [{ ...again, label: "Retry" }] };
@@ -100,7 +100,7 @@ async function returnWithoutPeer(
   const { role } = node;
   // A node without data has nothing to compare with its peer, and may be the only one that can serve.
   if (roleSteps[role].data === undefined) await removeObstacles(run, cluster, node, peer);
-  const incomplete = `${node.name} runs, but ${peer.name} does not answer.`;
+  const incomplete = `${node.name} is running, but ${peer.name} does not answer.`;
   if (!endsDrain || !isPairRole(role)) return { ok: false, verdict: incomplete };
   const { ok, sentence } = await waitForTakeover(run, cluster, role, node);
   return { ok, verdict: ok ? `${sentence} ${peer.name} still does not answer.` : `${incomplete} ${sentence}` };

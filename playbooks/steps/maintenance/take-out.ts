@@ -92,7 +92,12 @@ function leaveService(run: Run, cluster: Cluster, node: Node, leave: LeaveAssess
  * check.
  */
 function putBack(run: Run, cluster: Cluster, node: Node, { member }: LeaveAssessment): Promise<void> {
-  const step = { name: `put back ${node.name}`, title: `Put ${node.name} back`, node: node.name, isCleanup: true };
+  const step = {
+    name: `put back ${node.name}`,
+    title: `Return ${node.name} to service`,
+    node: node.name,
+    isCleanup: true,
+  };
   return run.step(step, async (context) => {
     if (member === true) await convergeNode(context, cluster, node, standbyItem(node.name, false));
     await setServiceState(context, cluster, node, undefined);

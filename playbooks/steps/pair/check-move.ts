@@ -194,7 +194,7 @@ export async function findMove(
     code: "no_holder",
     message:
       silent === undefined
-        ? `No node of the ${role} pair is active, or they disagree which one is.`
+        ? `No node of the ${role} pair is active, or the nodes disagree about which one is active.`
         : `It is unknown which node of the ${role} pair is active: ${silent.node.name} does not answer.`,
     state: "Nothing was changed.",
     hint: `${why}${way.label}: ${way.command}. To see where its resources run: /inspect pacemaker ${name}.`,

@@ -143,7 +143,7 @@ const movedMeanwhileError = (role: PairRole, from: Node, now: string | undefined
     node: from.name,
     message: `It is no longer the active ${activeRoleLabels[role]}: ${now === undefined ? "there is none" : `${now} is`}.`,
     state: "Nothing was changed.",
-    hint: "Pacemaker or another operator moved it. Check /inspect pacemaker, then run the command again if you still need it.",
+    hint: "Pacemaker or another operator moved the active role. Check /inspect pacemaker, then run the command again if you still need it.",
   });
 
 function moveError(now: PairStatus, { role, from, to }: PlannedRoleMove, output: string | undefined): OpsError {

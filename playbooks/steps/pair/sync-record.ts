@@ -43,7 +43,7 @@ export async function checkReplaceable(
   throw new OpsError({
     code: "only_copy",
     node: node.name,
-    message: `Its data cannot be replaced, because it has the only good copy: ${from.name} may lack its writes ${formatSince(since)}.`,
+    message: `Its data cannot be replaced, because it has the only good copy: ${from.name} may lack this node's writes ${formatSince(since)}.`,
     state: "No data was changed.",
     hint: `See /cluster status ${cluster.blueprint.name}. To give these writes up, power ${node.name} off and run ${wayOutCommand(cluster, "lost", node.name)}.`,
   });
@@ -69,7 +69,7 @@ export async function checkRecreatable(
     throw new OpsError({
       code: "only_copy",
       node: node.name,
-      message: `Its machine is deleted, and it had the only good copy: ${peer.name} may lack its writes ${formatSince(since)}.`,
+      message: `Its machine has been deleted, and it had the only good copy of the data: ${peer.name} may lack this node's writes ${formatSince(since)}.`,
       state: "Nothing was changed.",
       hint: `Accept that loss with ${wayOutCommand(cluster, "lost", node.name)}, then run this command again.`,
     });

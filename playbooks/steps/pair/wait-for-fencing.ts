@@ -44,7 +44,7 @@ export async function waitForFencing(context: PlanContext, cluster: Cluster, nod
     code: "not_settled",
     node: node.name,
     message: `It cannot rejoin, because its fencing did not end within ${fencingMs / 60_000} minutes. ${sentence}`,
-    state: `${node.name} stays shut out of its pair, and admin1 keeps trying.`,
+    state: `${node.name} stays shut out of its pair, and admin1 keeps trying to fence it.`,
     hint: `Power it off in Linode's Cloud Manager, then run the command again. If it is off already, check LINODE_FENCE_TOKEN and run ${wayOutCommand(cluster, "different", node.name)}.`,
   });
 }

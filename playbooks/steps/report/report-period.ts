@@ -10,7 +10,7 @@ export const periodOptions = {
     .default(defaultPeriod)
     .describe("such as last month, 2026-11, 30d, or 2026-11-03 to 2026-11-09"),
   timezone: Timezone.optional()
-    .describe("in which days and months begin; by default, your own")
+    .describe("the time zone in which days and months begin; by default, your own")
     .meta({ examples: ["Europe/Berlin"] }),
 };
 

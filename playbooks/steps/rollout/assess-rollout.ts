@@ -77,7 +77,7 @@ function assessRole(
 ): RoleImpact[] {
   const touched = names.filter((name) => costly.some(({ node }) => node === name));
   if (role === "web") {
-    const sentence = `Requests wait while PHP restarts on ${touched.join()}, because no other web server serves.`;
+    const sentence = `Requests wait while PHP restarts on ${touched.join()}, because no other web server is serving.`;
     if (names.length === 1) return [{ steps: [], sentence, isNoticed: true }];
     return [{ steps: touched.map(plannedDrain), sentence: "Web servers are drained in turn.", isNoticed: false }];
   }
@@ -93,7 +93,7 @@ function assessRole(
       isNoticed: true,
     });
   if (out.length === 0)
-    return [...impacts, { steps: [], sentence: "Pairs have less redundancy for some seconds.", isNoticed: false }];
+    return [...impacts, { steps: [], sentence: "Pairs have less redundancy for a few seconds.", isNoticed: false }];
   if (out.some((name) => isOnlyEntrance(cluster, { name })))
     return [...impacts, { steps: [], sentence: `lb1 is taken out of service. ${entranceOutage}`, isNoticed: true }];
   const standby = names.find((name) => name !== active);

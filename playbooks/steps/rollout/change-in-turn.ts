@@ -51,7 +51,7 @@ export function lookBeforeTurn(
   node: Node,
   { name, stages, site }: NodeChange,
 ): Promise<Turn> {
-  const look = { ...nodeStep(node, `before ${name}`, "Look at the configuration"), value: Turn };
+  const look = { ...nodeStep(node, `before ${name}`, "Check the configuration"), value: Turn };
   return run.step(look, async (context) => {
     const value = await prepareTurn(context, cluster, node, stages, identifyChange(run, name), site);
     if (value.disruption === "outage") await requirePlannedFailover(context, run, cluster, node);
@@ -135,7 +135,7 @@ async function requirePlannedFailover(context: PlanContext, run: Run, cluster: C
   if ((await findServingNodes(context, cluster, node.role)).active !== node.name) return;
   throw new OpsError({
     code: "not_in_plan",
-    message: "It is active now, so its change needs a failover, which the approved plan does not have.",
+    message: "It is now the active node, so changing it requires a failover, which the approved plan does not include.",
     state: `${node.name} was not changed.`,
     hint: "Run the command again for a new plan.",
   });
@@ -145,9 +145,9 @@ function describeTurn({ blueprint }: Cluster, { checked, due, renewed, owed, lef
   return joinSentences(
     due === 0 ? `No changes (${pluralize(checked, "check")}).` : `${pluralize(due, "change")} to apply.`,
     renewed.length > 0 && `To restart or reload: ${joinWithAnd(renewed)}.`,
-    owed.length > 0 && `Not restarted while a pair lacks a node: ${joinWithAnd(owed)}.`,
+    owed.length > 0 && `Not restarted while a pair is missing a node: ${joinWithAnd(owed)}.`,
     left.length > 0 && `Not in the plan, so left alone: ${joinWithAnd(left)}.`,
-    owed.length + left.length > 0 && `A later /cluster build ${blueprint.name} does that.`,
+    owed.length + left.length > 0 && `A later /cluster build ${blueprint.name} applies these remaining changes.`,
   );
 }
 

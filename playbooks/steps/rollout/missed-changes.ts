@@ -18,17 +18,20 @@ export const plannedMisses = (nodes: readonly Node[]): PlannedChange[] => [
 ];
 
 export const describeMiss = ({ name, drain }: Node): string =>
-  `${name} is out of service and gets this at /node rejoin${drain?.until ? ", so it no longer returns by itself" : ""}.`;
+  `${name} is out of service and gets this change when you run /node rejoin${drain?.until ? ", so it no longer returns to service automatically" : ""}.`;
 
 /** Does what `plannedMisses` says; before the first change. */
 export async function recordMisses(run: Run, cluster: Cluster): Promise<void> {
   for (const node of listPlannedAs(run, cluster, untilRejoined)) {
-    await run.step({ name: `hold ${node.name}`, title: `Keep ${node.name} out`, node: node.name }, async (context) => {
-      const { drain } = await loadCurrentState(context, cluster, node);
-      if (drain === undefined) return { sentence: "Its drain has just ended." };
-      await setServiceState(context, cluster, node, { ...drain, until: null, isOutdated: true });
-      return { sentence: `${node.name} is ${untilRejoined}.`, changed: 1 };
-    });
+    await run.step(
+      { name: `hold ${node.name}`, title: `Keep ${node.name} out of service`, node: node.name },
+      async (context) => {
+        const { drain } = await loadCurrentState(context, cluster, node);
+        if (drain === undefined) return { sentence: "Its drain has just ended." };
+        await setServiceState(context, cluster, node, { ...drain, until: null, isOutdated: true });
+        return { sentence: `${node.name} is ${untilRejoined}.`, changed: 1 };
+      },
+    );
   }
   for (const web of listPlannedAs(run, cluster, withoutJobs)) await stopJobs(run, cluster, web);
 }
@@ -40,8 +43,8 @@ function stopJobs(run: Run, cluster: Cluster, web: Node): Promise<void> {
     if ((await loadCurrentState(context, cluster, web)).drain === undefined)
       return { sentence: "Its drain has just ended." };
     const held = await observeValue(context, () => setServerHold(context, cluster, web, true));
-    if (held.known) return { sentence: "The other web servers run them.", changed: 1 };
-    const sentence = `${web.name} may run jobs by its old settings until it is rejoined. ${held.why}`;
+    if (held.known) return { sentence: "The other web servers run its jobs.", changed: 1 };
+    const sentence = `${web.name} may run jobs with its old settings until it is rejoined. ${held.why}`;
     context.report(sentence, "finding");
     return { sentence };
   });

@@ -37,5 +37,5 @@ export async function describePendingEdits(
   const now = listWants(applied);
   const pending = edited.filter((key) => !deepEqual(now, listWants({ ...applied, [key]: newest[key] })));
   if (pending.length === 0) return "";
-  return `Leaves the edits of ${joinWithAnd(pending.map((key) => `“${key}”`))} in nonet.yaml alone; /cluster build ${name} applies them.`;
+  return `Does not apply the edits to ${joinWithAnd(pending.map((key) => `“${key}”`))} in nonet.yaml; /cluster build ${name} applies them.`;
 }

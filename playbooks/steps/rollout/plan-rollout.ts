@@ -238,4 +238,4 @@ function describeLeft({ blueprint }: Cluster, found: readonly { node: Node; left
 }
 
 const describeEntangled = (names: readonly string[]): string =>
-  `Also applies the other pending changes in the diff, because they are mixed with this one in ${nameSome(names)}.`;
+  `Also applies the other pending changes in the diff, because they are mixed with this change in ${nameSome(names)}.`;

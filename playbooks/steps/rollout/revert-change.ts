@@ -54,7 +54,7 @@ export async function revertChange(run: Run, cluster: Cluster, node: Node, chang
     return { sentence: `Restored ${pluralize(turn.paths.length, "file")}. ${value.sentence}`, value };
   });
   if (!ok) {
-    const state = `Its old files were to be restored, but it does not work again: ${sentence}`;
+    const state = `Nonet tried to restore the node's old files, but the node still does not work: ${sentence}`;
     throw new OpsError({
       ...failure,
       code: "not_reverted",
@@ -66,7 +66,7 @@ export async function revertChange(run: Run, cluster: Cluster, node: Node, chang
     ...failure,
     // A node that was broken before says little about the change, and must not keep others from being repaired.
     ...(turn.failing.length === 0 && { code: revertedCode }),
-    state: `${node.name} has its old files back and works as before. Packages, accounts and firewall rules stay as they are now.`,
+    state: `${node.name} has its old files back and works as before. Changes to packages, accounts and firewall rules are not rolled back.`,
     hint: "Correct the setting, then run the command again.",
   });
 }
@@ -80,7 +80,7 @@ function listUntouched(
   units: readonly DesiredItem[],
 ): Promise<string[]> {
   const step = {
-    ...nodeStep(node, `untouched by ${name}`, "Find what has read the new files"),
+    ...nodeStep(node, `untouched by ${name}`, "Check which services read the new files"),
     isCleanup: true,
     value: z.array(z.string()),
   };

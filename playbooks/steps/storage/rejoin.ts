@@ -37,7 +37,7 @@ export async function rejoinStorage(run: Run, sides: ReturningNode): Promise<Rej
   if (next.kind === "split") {
     const states = await compareSides(run, sides);
     if (!(await confirmDiscardTwice(run, sides, states))) {
-      const said = `${node.name} runs, but the disks have diverged (split-brain) and no side was chosen; both disks are unchanged`;
+      const said = `${node.name} is running, but the disks have diverged (split-brain) and nobody chose which to keep; both disks are unchanged`;
       return { ok: false, said };
     }
     await discard(run, sides);
@@ -104,7 +104,7 @@ async function confirmDiscardTwice(
   const told = describeAcknowledgedWrites(sides[0]?.acknowledged ?? "unknown");
   const questions = [
     `The disks have diverged (split-brain). Discard the changes of ${node.name} and keep those of ${from.name}?`,
-    `Everything written on ${node.name} since the split is lost for good. ${told} Discard it?`,
+    `Everything written on ${node.name} since the split will be lost permanently. ${told} Discard this data?`,
   ];
   for (const [at, question] of questions.entries()) {
     const outcome = await run.ask({
@@ -137,7 +137,7 @@ async function discard(run: Run, sides: ReturningNode): Promise<void> {
     // The approval may be hours old, so the check is repeated.
     await checkDiscard(context, sides);
     await convergeNode(context, cluster, node, [stage(false, false), stage(true, true)]);
-    return { sentence: `${node.name} takes over the data of ${from.name}.`, changed: 1 };
+    return { sentence: `${node.name} receives the data of ${from.name}.`, changed: 1 };
   });
   await convergeStep(run, cluster, from, nodeStep(from, "connect", "Connect the disk"), [stage(true, false)]);
 }

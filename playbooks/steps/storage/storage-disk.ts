@@ -37,7 +37,7 @@ export function requireGrowth({ name, storageMb: known }: Blueprint, machines: r
   if (storageMb >= have) return;
   throw new OpsError({
     code: "storage_shrinks",
-    message: `The storage of ${name} has ${formatStorage(have)}, and a disk with files on it cannot shrink.`,
+    message: `The storage size of ${name} is ${formatStorage(have)}, and a disk with files on it cannot shrink.`,
     hint: `To pay for less, define another cluster with ${formatStorage(storageMb)} in nonet.yaml, build it, copy the files there, and then run /cluster destroy ${name}.`,
   });
 }

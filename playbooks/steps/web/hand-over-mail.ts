@@ -46,12 +46,16 @@ export async function handOverMail(run: Run, cluster: Cluster, node: Node): Prom
         node: node.name,
         message: `It has stopped answering, so its undelivered mail cannot be handed over: ${probe.why}`,
         state: "Its disk is kept.",
-        hint: "Run the command again. If it still does not answer, the plan names the loss of that mail.",
+        hint: "Run the command again. If it still does not answer, the new plan will list that mail as lost.",
       });
     }
-    if (!probe.known) return { sentence: `Mails that wait there are lost, because it does not answer: ${probe.why}` };
+    if (!probe.known)
+      return { sentence: `The mail queued on this node is lost, because the node does not answer: ${probe.why}` };
 
     await convergeNode(context, cluster, node, desiredItem(handedOverMail, { isLeft: true }), deadlineMs);
-    return { sentence: "Its mails are on the storage, from where another web server sends them.", changed: 1 };
+    return {
+      sentence: "Its queued mail is now on the shared storage, and another web server will send it.",
+      changed: 1,
+    };
   });
 }
