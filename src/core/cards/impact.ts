@@ -16,7 +16,7 @@ const impactsOfRisk: Readonly<Record<Risk, string>> = {
   read: "Changes nothing.",
   reversible: "The change can be undone. The plan does not say whether visitors will notice it.",
   outage: "May disrupt the service.",
-  dataloss: "Deletes data for good.",
+  dataloss: "Deletes data permanently.",
 };
 
 /** The Impact line. Losses come first, because chats cut a long line at its end. */

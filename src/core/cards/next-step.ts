@@ -32,8 +32,8 @@ export function nextStepOfRun(view: RunView, wrong: string | null = null): Text 
         return compose`${scheduleConditions} ${asCommand(`/runs cancel ${shortId(view.id)}`)} cancels it.`;
       if (behind === undefined || behind.kind === "places" || behind.kind === "withheld") return null;
       if (behind.kind === "lock")
-        return compose`It starts after ${asCommand(behind.cluster === null ? "/unfreeze" : `/unlock ${behind.cluster}`)}.`;
-      return compose`It starts when that run has ended; ${asCommand(`/runs show ${shortId(behind.id)}`)} shows what it is waiting for.`;
+        return compose`It starts after somebody runs ${asCommand(behind.cluster === null ? "/unfreeze" : `/unlock ${behind.cluster}`)}.`;
+      return compose`It starts when the run ahead of it has ended; ${asCommand(`/runs show ${shortId(behind.id)}`)} shows what that run is waiting for.`;
     case "running":
     case "rejected":
       return null;
@@ -70,8 +70,8 @@ export function nextStepOfNotice(notice: Notice, wrong: string | null = null): T
   const { topic, open, severity, acknowledgedBy, resolvedAt, actor, actions } = notice;
   if (topic === "digest") return null;
   if (notice.key === announcementKey(notice.cluster ?? "") && resolvedAt === null)
-    return `${wrong ?? nothing} Acknowledging does not stop it.`;
-  if (findClosingReason(notice) !== undefined) return "What is still wrong is reported again when the drain ends.";
+    return `${wrong ?? nothing} Acknowledging does not stop the run.`;
+  if (findClosingReason(notice) !== undefined) return "Any remaining problem is reported again when the drain ends.";
   const help = findHelpfulCommand(notice);
   // A run that only reads needs no acknowledgement, but who started it wants to know more.
   if (topic === "failed" && severity === "info" && help !== undefined && actor !== null)
@@ -89,6 +89,6 @@ export function nextStepOfNotice(notice: Notice, wrong: string | null = null): T
   if (severity === "info") return level === "info" ? (wrong ?? nothing) : null;
   if (topic === "glass") return `Next step for ${actor === null ? onCall : `anybody but ${actor}`}: acknowledge this.`;
   const buttons = [...actions.map(({ label }) => `“${label}”`), ...(button === undefined ? [] : [button])];
-  if (buttons.length === 0) return "Next step: “Acknowledge”, and see to it yourself; no button does that.";
+  if (buttons.length === 0) return "Next step: “Acknowledge”, then fix the problem yourself; no button can fix it.";
   return compose`Next step: ${joinWithOr(buttons)}`;
 }

@@ -61,12 +61,12 @@ const forCluster: Readonly<Record<string, Describe>> = {
   machine: ({ field, want }, { node }) =>
     ({
       boot: `Reboot ${node}`,
-      runs: `Reboot ${node} to use its updates`,
+      runs: `Reboot ${node} so that its updates take effect`,
       disks: `Erase the disks of ${node} and reinstall it`,
       power: `Power-cycle ${node}, which does not answer`,
       takeover: `Power off ${node}; ${want} takes over`,
     })[field],
-  node: ({ have }, { node }) => (have === "off" ? `Boot ${node}, and bring it to its blueprint` : undefined),
+  node: ({ have }, { node }) => (have === "off" ? `Boot ${node}, and configure it to match the blueprint` : undefined),
   blueprint: (change, { key }) => `Save the new ${change.field} of the ${key} nodes: ${formatChange(change)}`,
   site: (change, { key }) => describeSiteChange(change, key),
   "site option": ({ field, have, want }, { key }) => `Set the ${field} of ${key} to ${want} (now ${have})`,
@@ -79,7 +79,7 @@ const forCluster: Readonly<Record<string, Describe>> = {
     field === "state" ? "Remove the deleted machines from Nonet's inventory" : `Delete the ${field} ${have}`,
   data: (_change, { key }) => `Restore the ${key} from the backups`,
   backups: (change, { key }) =>
-    change.field === "state" ? `Bring back the backups of ${key} ${change.want}` : describeBackupPlace(change, key),
+    change.field === "state" ? `Recover the backups of ${key} ${change.want}` : describeBackupPlace(change, key),
   table: ({ want }, { node, key }) => `Replace the rows of ${key} on ${node} with ${want}`,
   "bucket key": (change, { key }) => `Use the new key of the bucket ${key} (fingerprint ${formatChange(change)})`,
   "backup alarms": ({ have }) => `Accept the buckets as they are, and close their alarms (${have})`,

@@ -78,7 +78,7 @@ function listLines(verb: string, { added, removed, different }: ListDiff): strin
     ...removed.map((name) => `- ${verb} ${name}`),
     ...different.map(
       ({ name, before, after }) =>
-        `~ ${verb} ${name}: ${before === after ? "the same change, in other circumstances" : `was ${before}; is now ${after}`}`,
+        `~ ${verb} ${name}: ${before === after ? "the same change, under different conditions" : `was ${before}; is now ${after}`}`,
     ),
   ];
 }

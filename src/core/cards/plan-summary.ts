@@ -79,9 +79,7 @@ function describeChanges(changes: readonly PlannedChange[]): string[] {
 function countChanges(changes: readonly PlannedChange[]): string[] {
   const nodes = [...new Set(changes.map(({ node }) => node))];
   const where = nodes.length > maxNamed ? pluralize(nodes.length, "node") : joinWithAnd(nodes);
-  return changes.length === 0
-    ? []
-    : [`${pluralize(changes.length, "change")} of configuration on ${where}; see the diff`];
+  return changes.length === 0 ? [] : [`${pluralize(changes.length, "configuration change")} on ${where}; see the diff`];
 }
 
 function fitSummary(lines: readonly string[]): Omit<PlanSummary, "minor"> {

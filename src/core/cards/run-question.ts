@@ -81,7 +81,7 @@ function describeTimeWords({ input }: Plan): string | undefined {
     const words = typeof value === "string" && !momentOptions.includes(option) ? findTimeInProse(value) : undefined;
     if (words === undefined || findPeriodInProse(String(value))?.endsWith(words)) continue;
     const time = isStartTime(words) ? words.replace(/^at\s+/i, "") : "tonight";
-    return `Starts once it is approved: “${words}” only counts as the ${option}. To start later, add a time such as at=${/\s/.test(time) ? `"${time}"` : time}.`;
+    return `Starts as soon as it is approved: “${words}” was read as the ${option}, not as a start time. To start later, add a time such as at=${/\s/.test(time) ? `"${time}"` : time}.`;
   }
   return undefined;
 }
@@ -91,7 +91,8 @@ function describePeriodWords({ input }: Plan): string | undefined {
   const reason: unknown = new Map(Object.entries(input ?? {})).get("reason");
   const words = typeof reason === "string" ? findPeriodInProse(reason) : undefined;
   return (
-    words && `“${words}” only counts as the reason, and sets no end. A duration such as 2h goes before the reason.`
+    words &&
+    `“${words}” was read as part of the reason, and sets no end time. Put a duration such as 2h before the reason.`
   );
 }
 

@@ -26,7 +26,7 @@ export function describeRunState(view: RunView): Text {
   if (state === "cancelled") return "Cancelled.";
   if (view.startTime !== undefined && isScheduled(view))
     return compose`Approved. It starts on ${asStartTime(view.startTime)}.`;
-  if (state === "waiting" && view.approval === null) return "It waits for an approval.";
+  if (state === "waiting" && view.approval === null) return "It is waiting for approval.";
   if (waits !== null) return describeQueuePosition(waits);
   if (stoppedBy !== null && finishedAt === null) return `Cancelled by ${stoppedBy}; stops after the current change.`;
   return result?.verdict ?? "";

@@ -64,4 +64,4 @@ export function shortenSiteList<R extends Result>(result: R, list: SiteList): R 
 }
 
 const cutLines = (lines: readonly string[]): readonly string[] =>
-  lines.length <= maxLines + 1 ? lines : [...lines.slice(0, maxLines), `… ${lines.length - maxLines} lines more`];
+  lines.length <= maxLines + 1 ? lines : [...lines.slice(0, maxLines), `… ${lines.length - maxLines} more lines`];

@@ -33,39 +33,41 @@ const type = (fallback: string) =>
     .string()
     .min(1)
     .default(fallback)
-    .describe("Linode plan; `/cluster scale` changes it as well, and the latest change counts.");
+    .describe(
+      "The nodes of this role use this Linode plan. `/cluster scale` can also change the plan, and the most recent change wins.",
+    );
 const pair = (fallback: string) =>
   z.strictObject({
-    count: z.literal(2, "this role is a pair: count must be 2").default(2).describe("Always two."),
+    count: z.literal(2, "this role is a pair: count must be 2").default(2).describe("This role always has two nodes."),
     type: type(fallback),
   });
 
 /** The website of a cluster. */
 const Site = z.strictObject({
   domains: Domains.default([]).meta({
-    description: "Domains of the site. Every other name gets a status page.",
+    description: "The site is served on these domains. Requests for any other host name get a status page.",
     examples: [["www.example.org"]],
   }),
   documentRoot: z
     .string()
-    .regex(/^[a-z0-9][a-z0-9/_-]*$/, "documentRoot is a path below the export, without a leading slash")
+    .regex(/^[a-z0-9][a-z0-9/_-]*$/, "documentRoot is a path relative to the shared storage, without a leading slash")
     .default("site/public")
-    .describe("Folder on the shared storage that nginx serves, below `/srv/www` on web servers."),
+    .describe("nginx serves this folder of the shared storage. The path is relative to `/srv/www` on the web servers."),
   database: z
     .strictObject({
       name: z
         .string()
         .regex(/^[a-z][a-z0-9_]{0,31}$/)
         .default("site")
-        .describe("Name of the site's database."),
+        .describe("The site's database has this name."),
       user: z
         .string()
         .regex(/^[a-z][a-z0-9_]{0,31}$/)
         .default("site")
-        .describe("Its user; Nonet generates the password."),
+        .describe("The site connects to its database as this user. Nonet generates the password."),
     })
     .prefault({})
-    .describe("Database that the site can use."),
+    .describe("The site can use this database."),
   proxies: TrustedProxies,
 });
 
@@ -80,80 +82,84 @@ export const StorageMb = z.int().min(128).max(10_000_000);
 
 const BlueprintKeys = z.strictObject({
   name: ClusterName.meta({
-    description: "Name of the cluster, as in `/cluster build prod`; 2 to 20 lower-case letters and digits.",
+    description:
+      "This name identifies the cluster, as in `/cluster build prod`. It consists of 2 to 20 lower-case letters and digits.",
     examples: ["prod"],
   }),
   os: z
     .enum(operatingSystems)
     .optional()
-    .describe("Operating system of the nodes. Left out, it is what they run, and Debian 13 for a new cluster.")
+    .describe(
+      "The nodes run this operating system. If you omit it, an existing cluster keeps its current system, and a new cluster gets Debian 13.",
+    )
     .meta({ examples: ["debian13"] }),
   regions: z
     .strictObject({
-      cluster: z.string().default("us-ord").describe("Region of all nodes but admin1."),
+      cluster: z.string().default("us-ord").describe("All nodes except admin1 run in this region."),
       admin: z
         .string()
         .default("us-east")
         .describe(
-          "Region of admin1; another one, so that its vote survives an outage. Left out, the first build takes the nearest.",
+          "admin1 runs in this region. Use a different region from the other nodes, so that admin1's quorum vote survives an outage there. If you omit it, the first build chooses the nearest other region.",
         ),
     })
     .prefault({})
-    .describe("Linode regions."),
+    .describe("These keys choose the Linode regions in which the nodes run."),
   nodes: z
     .strictObject({
-      lb: pair("g6-nanode-1").prefault({}).describe("Load balancers."),
+      lb: pair("g6-nanode-1").prefault({}).describe("These keys configure the load balancers."),
       web: z
         .strictObject({
           count: WebCount.default(2).describe(
-            "How many; `/cluster scale` changes it as well, and the latest change counts.",
+            "The cluster has this many web servers. `/cluster scale` can also change the number, and the most recent change wins.",
           ),
           max: WebCount.optional().meta({
             description:
-              "How many there may be [under load](cluster/autoscaling.md#temporary-web-servers). Those that are added for it leave by themselves.",
+              "The cluster may grow to this many web servers [under load](cluster/autoscaling.md#temporary-web-servers). Nonet later deletes the extra servers automatically.",
             examples: [4],
           }),
           type: type("g6-nanode-1"),
         })
         .prefault({})
-        .describe("Web servers."),
-      db: pair("g6-standard-1").prefault({}).describe("Databases."),
-      nfs: pair("g6-nanode-1").prefault({}).describe("Storage nodes."),
+        .describe("These keys configure the web servers."),
+      db: pair("g6-standard-1").prefault({}).describe("These keys configure the database nodes."),
+      nfs: pair("g6-nanode-1").prefault({}).describe("These keys configure the storage nodes."),
       admin: z
         .strictObject({
-          count: z.literal(1, "there is one admin node").default(1).describe("Always one."),
+          count: z.literal(1, "there is one admin node").default(1).describe("There is always one admin node."),
           type: type("g6-nanode-1"),
         })
         .prefault({})
-        .describe("Monitoring and quorum device."),
+        .describe("These keys configure admin1, which runs the monitoring and the quorum device."),
     })
     .prefault({})
-    .describe("Number and Linode plan of the nodes of each role."),
+    .describe("These keys set the number of nodes and the Linode plan for each role."),
   network: z
     .strictObject({
       vlan: z
         .string()
-        .regex(/^10\.\d{1,3}\.\d{1,3}$/, "vlan is like 10.10.0 (a /24)")
+        .regex(/^10\.\d{1,3}\.\d{1,3}$/, "vlan looks like 10.10.0 (a /24)")
         .default("10.10.0")
-        .describe("First three octets of the VLAN's /24 network."),
+        .describe("The VLAN's /24 network begins with these three octets."),
       dataCentre: z
         .int()
         .min(1)
         .max(9999)
         .meta({
           description:
-            "Linode's number of the data centre (\"Configure failover\" in Linode's guides), if Nonet does not know the region's.",
+            "This is Linode's id for the data centre, as listed under \"Configure failover\" in Linode's guides. Set it if Nonet does not know the id for your region.",
           examples: [18],
         })
         .optional(),
     })
     .prefault({})
-    .describe("Addresses."),
+    .describe("These keys configure the cluster's network addresses."),
   operators: z
     .array(Network)
-    .min(1, "name at least the address of the bot itself")
+    .min(1, "list at least the bot's own address")
     .meta({
-      description: "The networks that may reach SSH (port 322 of the nodes): those of the bot and its team.",
+      description:
+        "These networks may connect to the nodes by SSH (port 322). List the networks of the bot and of your team.",
       examples: [["198.51.100.7/32"]],
     }),
   rootKeys: z
@@ -161,49 +167,52 @@ const BlueprintKeys = z.strictObject({
     .optional()
     .meta({
       description:
-        "SSH keys of people who may log in to nodes as root. A build [adds and removes](cluster/ssh-access.md#ssh-keys) them; Nonet reports all others.",
+        "People with these SSH keys may log in to the nodes as root. A build [adds and removes](cluster/ssh-access.md#ssh-keys) the keys, and Nonet reports any other key that it finds.",
       examples: [[`${sftpUserExample.key} alice`]],
     }),
   firewall: FirewallSettings.optional().meta({
-    description: "[Lasting openings, and chains of other tools](cluster/custom-settings.md#your-own-settings).",
+    description:
+      "These keys [open ports permanently and keep the firewall chains of other tools](cluster/custom-settings.md#your-own-settings).",
     examples: [
       { open: [{ role: "db", port: 9104, protocol: "tcp", from: ["198.51.100.0/24"] }], chains: ["blocklist-*"] },
     ],
   }),
   packages: OwnPackages.optional().meta({
-    description: "Further Debian packages, for `all` nodes or by role.",
+    description: "Nonet installs these additional Debian packages, either on `all` nodes or on the nodes of one role.",
     examples: [{ all: ["htop"], web: ["imagemagick"] }],
   }),
   mariadb: DatabaseSettings.optional().meta({
-    description: "[Settings of MariaDB](cluster/custom-settings.md#your-own-settings), the same on both databases.",
+    description:
+      "Nonet applies these [MariaDB settings](cluster/custom-settings.md#your-own-settings) to both databases.",
     examples: [{ max_allowed_packet: "128M" }],
   }),
   nginx: NginxSettings.optional().meta({
     description:
-      "[Directives of nginx](cluster/custom-settings.md#your-own-settings) that are valid in its `http` block.",
+      "Nonet adds these [nginx directives](cluster/custom-settings.md#your-own-settings), which must be valid in the `http` block.",
     examples: [{ lb: { keepalive_timeout: 30 }, web: { fastcgi_read_timeout: 120 } }],
   }),
   storageMb: StorageMb.default(256).meta({
-    description: "MB of the replicated disk with the site's files. It only grows; `/cluster scale` changes it as well.",
+    description:
+      "This is the size in MB of the replicated disk that holds the site's files. The disk can only grow. `/cluster scale` can also change its size.",
     examples: [20_480],
   }),
   site: Site.prefault({}).describe(
-    "The site that the cluster serves. Without one, a status page shows that every part works.",
+    "The cluster serves this site. Without a site, it serves a status page which shows that every part works.",
   ),
   sites: HostedSites,
   files: z
     .array(SftpUser)
     .default([])
-    .describe("People who may bring and fetch files of all `sites` [by SFTP](sites/sftp.md).")
+    .describe("These people may upload and download the files of all `sites` [by SFTP](sites/sftp.md).")
     .meta({ examples: [[{ ...sftpUserExample, until: "2030-01-01T00:00:00Z" }]] }),
   zones: Domains.optional().meta({
     description:
-      "Zones at Linode in which Nonet may add, switch and [delete](sites/dns.md) DNS records; left out, all of the account.",
+      "Nonet may add, change and [delete](sites/dns.md) DNS records in these zones at Linode. If you omit the list, it may do so in all zones of the account.",
     examples: [["example.org"]],
   }),
   certificates: CertificateSettings.optional()
     .describe(
-      "Has Nonet [order and renew](sites/certificates.md#certificates) a certificate for each site, under the terms of the authority.",
+      "With this key, Nonet [orders and renews](sites/certificates.md#certificates) a certificate for each site, under the certificate authority's terms.",
     )
     .meta({
       examples: [
@@ -217,28 +226,30 @@ const BlueprintKeys = z.strictObject({
   backup: BackupSettings.optional().meta({
     type: ["object", "boolean"],
     description:
-      "Settings of the [backups](backups/set-up.md), which `/cluster build` switches on also without this key; `false` declines them.",
+      "These keys configure the [backups](backups/set-up.md). `/cluster build` enables backups even if you omit this key. Set it to `false` to do without them.",
     examples: [{ region: "us-east", lock: "governance", keep: { days: 30, weeks: 8, months: 12 } }],
   }),
   mail: MailSettings.optional().describe(
-    "The relay through which sites [send mail](sites/mail.md#mail); without it they cannot.",
+    "Sites [send mail](sites/mail.md#mail) through this relay. Without a relay, they cannot send mail.",
   ),
   nights: NightSettings.optional().describe(
-    "What Nonet may do [alone at night](cluster/unattended-recovery.md), after `/nights allow`.",
+    "These keys define what Nonet may do [unattended at night](cluster/unattended-recovery.md), once you have run `/nights allow`.",
   ),
   declined: z
     .array(Safeguard)
     .optional()
     .meta({
       description:
-        "What the cluster does without on purpose, of the list [before production](start/before-production.md#before-production).",
+        "List the safeguards from the [production checklist](start/before-production.md#before-production) that you have chosen not to use for this cluster.",
       examples: [["watchdog"]],
     }),
   fencing: z
-    .strictObject({ lb: z.boolean().default(false).describe("Whether balancers fence each other.") })
+    .strictObject({
+      lb: z.boolean().default(false).describe("If this is `true`, the load balancers fence each other."),
+    })
     .prefault({})
     .describe(
-      "Databases and storage always fence each other: [cluster design](contributing/cluster-design.md#fencing).",
+      "These keys configure [fencing](contributing/cluster-design.md#fencing). It is always on for the databases and the storage nodes.",
     ),
 });
 
@@ -251,7 +262,7 @@ function checkKeys({ site, sites, nights, nodes }: z.infer<typeof BlueprintKeys>
     if (siteDatabase({ name }) === site.database.name)
       add(["name"], `${site.database.name} is the database of \`site\``);
     for (const [index, domain] of domains.entries())
-      if (site.domains.includes(domain)) add(["domains", index], `${domain} is a domain of \`site\` already`);
+      if (site.domains.includes(domain)) add(["domains", index], `${domain} is already a domain of \`site\``);
   }
 }
 

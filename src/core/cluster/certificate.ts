@@ -30,7 +30,7 @@ export function parseCertificateValidity(pem: string): Validity[] {
       const { validFromDate, validToDate } = new X509Certificate(block);
       return { from: validFromDate.getTime(), until: validToDate.getTime() };
     } catch (error) {
-      throw unreadable("one is damaged", error);
+      throw unreadable("one of them is damaged", error);
     }
   });
 }

@@ -16,15 +16,15 @@ const fixedSettings: readonly FixedSetting[] = [
     key: "network.vlan",
     read: ({ network }) => network.vlan,
     write: (blueprint, vlan) => ({ ...blueprint, network: { ...blueprint.network, vlan } }),
-    why: "all pairs would lose each other and their data's addresses at once",
+    why: "the nodes of every pair would lose contact, and the database and storage would lose their addresses, all at the same time",
     way: (cluster) =>
-      `build a second cluster with it, and move each site of ${cluster} by /site export and /site import`,
+      `build a second cluster with it, and move each site of ${cluster} with /site export and /site import`,
   },
   {
     key: "site.database.name",
     read: ({ site }) => (site.domains.length === 0 ? undefined : site.database.name),
     write: ({ site, ...rest }, name) => ({ ...rest, site: { ...site, database: { ...site.database, name } } }),
-    why: "the site would get an empty database, and lose its access to the one with its data",
+    why: "the site would get an empty database, and lose access to the database that holds its data",
     way: (cluster) => `add a site with /site add ${cluster}, and import the data there`,
   },
 ];

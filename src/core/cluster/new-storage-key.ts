@@ -82,7 +82,7 @@ export async function useEndpoint<T>(
       code: "storage_other_endpoint",
       message:
         `The backups are at ${endpoint}, which refuses a new key: ` +
-        `Linode made it for ${key.endpoints.join(" and ")}.`,
+        `Linode created the key for ${key.endpoints.join(" and ")}.`,
       hint:
         "Check that LINODE_TOKEN belongs to the account with the buckets; " +
         `if so, ask Linode's support for access to ${endpoint}.`,

@@ -23,7 +23,7 @@ const findPackageProblems = ({ packages = {} }: Blueprint): SettingProblem[] =>
 
 const findKeyProblems = ({ rootKeys = [] }: Blueprint): SettingProblem[] =>
   rootKeys.flatMap((key, at) => {
-    const message = `the key “…${key.slice(-16)}” is cut short, or has a break in its middle; copy it again as one line`;
+    const message = `the key “…${key.slice(-16)}” is truncated, or has a break in the middle; copy it again as one line`;
     return isCompleteKey(key) ? [] : [{ path: ["rootKeys", at], message }];
   });
 

@@ -1,9 +1,9 @@
 import { docsPath } from "./command-line.ts";
 import { cleanWord } from "./words.ts";
 
-const build = "and /cluster build applies it.";
-const noUndo = "Nonet has no general undo. /runs list shows what was done, and /site rollback takes a deploy back.";
-const packages = `Further packages are “packages” in nonet.yaml, ${build}`;
+const build = "then run /cluster build.";
+const noUndo = "Nonet has no general undo. /runs list shows what was done, and /site rollback undoes a deploy.";
+const packages = `List extra packages under “packages” in nonet.yaml, ${build}`;
 
 /** All that Nonet says it cannot do. A line asks for it if it has one word from every group. */
 const wishes: readonly { readonly words: readonly (readonly string[])[]; readonly answer: string }[] = [
@@ -12,23 +12,23 @@ const wishes: readonly { readonly words: readonly (readonly string[])[]; readonl
       ["ssh", "sshkey", "pubkey", "authorized_keys"],
       ["add", "give", "grant", "remove", "revoke", "delete", "allow", "addkey", "key"],
     ],
-    answer: `People's SSH keys are “rootKeys” in nonet.yaml, ${build} /inspect node prints the ssh line.`,
+    answer: `Edit people's SSH keys under “rootKeys” in nonet.yaml, ${build} /inspect node prints the ssh command.`,
   },
   {
     words: [["key"], ["add", "give", "grant", "remove", "revoke", "delete"]],
-    answer: `People's SSH keys are “rootKeys” in nonet.yaml, ${build} /cluster rekey rotates Nonet's own keys.`,
+    answer: `Edit people's SSH keys under “rootKeys” in nonet.yaml, ${build} /cluster rekey rotates Nonet's own keys.`,
   },
   {
     words: [["ssh", "shell", "bash", "exec", "sudo"]],
     answer:
-      "Nonet runs no shell commands on nodes. /inspect node prints the ssh line, and /site run runs a site's own tools.",
+      "Nonet runs no shell commands on nodes. /inspect node prints the ssh command, and /site run runs a site's own tools.",
   },
   {
     words: [
       ["ban", "block", "deny", "allow", "open"],
       ["permanently", "permanent", "forever"],
     ],
-    answer: `/firewall block and /firewall open last 90 days at most. Lasting openings are “firewall.open” in nonet.yaml, ${build}`,
+    answer: `/firewall block and /firewall open last 90 days at most. To open a port permanently, add it to “firewall.open” in nonet.yaml, ${build}`,
   },
   { words: [["apt", "package", "cluster", "node"], ["install"]], answer: packages },
   {
@@ -50,33 +50,33 @@ const wishes: readonly { readonly words: readonly (readonly string[])[]; readonl
       ["db", "mysql", "mariadb", "sql"],
       ["select", "insert", "grant", "alter"],
     ],
-    answer: "Nonet runs no SQL. /inspect node prints the ssh line.",
+    answer: "Nonet runs no SQL. /inspect node prints the ssh command.",
   },
   {
     words: [
       ["service", "systemctl"],
       ["stop", "disable", "mask"],
     ],
-    answer: "Nonet stops no service, but after /node drain it leaves that to you.",
+    answer: "Nonet does not stop services. After /node drain, you can stop a service yourself.",
   },
   {
     words: [
       ["mariadb", "mysql", "db", "database", "nginx"],
       ["set", "setting", "variable", "tune", "config", "configure"],
     ],
-    answer: `Settings are “mariadb” and “nginx” in nonet.yaml, ${build}`,
+    answer: `Put settings under “mariadb” or “nginx” in nonet.yaml, ${build}`,
   },
   {
     words: [
       ["replication", "slave", "replica"],
       ["pause", "stop", "suspend"],
     ],
-    answer: `Nonet does not stop replication, but after /node drain of the standby it leaves that to you (${docsPath("cluster/databases.md")}).`,
+    answer: `Nonet does not stop replication. After /node drain of the standby, you can stop it yourself (${docsPath("cluster/databases.md")}).`,
   },
   {
     words: [["cache"], ["clear", "purge", "flush", "empty", "invalidate"]],
     answer:
-      "Nonet cannot clear the page cache, whose pages expire after five seconds. A tool that clears a site's own cache belongs under its “commands” in nonet.yaml.",
+      "Nonet cannot clear the page cache, whose pages expire after five seconds. To clear a site's own cache, add the tool for it to the site's “commands” in nonet.yaml.",
   },
 ];
 

@@ -12,6 +12,6 @@ export function checkInputLength(texts: readonly string[]): void {
     code: "bad_input",
     message: `This has ${given} characters, and a command can have at most ${limit}.`,
     state: "Nothing was started.",
-    hint: "Shorten it. A long list of a site can be given in parts, each entry with + before it.",
+    hint: "Shorten it. You can split a site's long list over several commands: put + before each entry.",
   });
 }

@@ -6,7 +6,7 @@ import { describeHiddenCharacter } from "../util/hidden-character.ts";
 import { isProgramLine, programs, readProgram } from "./program-line.ts";
 
 /** The advice for a line that is neither a name nor a program. It does not quote the line, which may hold a password. */
-export const programAdvice = `give the name of one of the site's commands, or ${joinWithOr(programs)} and its words`;
+export const programAdvice = `give the name of one of the site's commands, or ${joinWithOr(programs)} and its arguments`;
 
 function findProblem(line: string): string | null {
   try {
@@ -27,7 +27,7 @@ export const ProgramLine = z
     const message = findProblem(line);
     if (message !== null) context.addIssue({ code: "custom", message });
   })
-  .describe("a command's name, or artisan, wp, drush, php or sql and its words; write before it allows changes")
+  .describe("a command's name, or artisan, wp, drush, php or sql and arguments; prefix “write” to allow changes")
   .meta({ examples: ["artisan migrate:status"] });
 
 /** The right that running a program needs besides. Whoever may deploy a site can already run any code there. */

@@ -181,7 +181,7 @@ function refuseRange(typed: string, text: string): void {
   const endsBeforeStart = endHour < Number(hour) && (gap === " " || /^\d{4}$/.test(end));
   if (isIso || isLogged || endsBeforeStart) return;
   throw badTime(
-    `“${typed}” can be a range, but one time is needed.`,
+    `“${typed}” could be a range, but a single time is needed.`,
     `Write ${start} for its beginning, or ${start} UTC-${end} for a time zone.`,
   );
 }

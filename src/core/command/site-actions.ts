@@ -42,7 +42,7 @@ export const siteActions: readonly SiteActionDeclaration[] = [
   {
     label: "Pause",
     command: "site pause",
-    asks: { duration: null, reason: "visitors read it in place of the site" },
+    asks: { duration: null, reason: "visitors see this text instead of the site" },
     appliesTo: ({ state }) => state !== "paused" && state !== "closed",
   },
   { label: "Resume", command: "site resume", appliesTo: ({ state }) => state === "paused" },

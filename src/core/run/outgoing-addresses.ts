@@ -26,6 +26,6 @@ export function listAddressWarnings({ cluster, creates, deletes }: MachineChange
       ? `will come from new addresses, those of ${joinWithAnd(created)}`
       : `will no longer come from the addresses of ${joinWithAnd(deleted)}`;
   return [
-    `Calls of the sites ${change}. Update services that accept only known addresses; /site status ${cluster} lists them.`,
+    `Outgoing requests from the sites ${change}. Update services that accept only known addresses; /site status ${cluster} lists the addresses.`,
   ];
 }

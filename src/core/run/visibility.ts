@@ -16,7 +16,7 @@ export type Visibility = (typeof visibilities)[number];
 export const includesVisibility = (visibility: Visibility, least: Visibility): boolean =>
   visibilities.indexOf(visibility) >= visibilities.indexOf(least);
 
-export const withheldNote = "Its details are only for people who may use its command.";
+export const withheldNote = "Only people who may run this command can see the details.";
 
 /** A run without what this visibility does not include. */
 export function restrictRun(view: RunView, visibility: Visibility): RunView {

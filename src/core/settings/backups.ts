@@ -5,9 +5,9 @@ import type { Safeguard } from "./safeguards.ts";
 /** Schema of a `BackupRetention`. */
 const Retention = z
   .strictObject({
-    days: z.int().min(1).max(3650).default(30).describe("Days for which point-in-time recovery is possible."),
-    weeks: z.int().min(0).max(520).default(8).describe("Number of weekly backups kept before that."),
-    months: z.int().min(0).max(120).default(12).describe("Number of monthly backups kept."),
+    days: z.int().min(1).max(3650).default(30).describe("Point-in-time recovery is possible for this many days."),
+    weeks: z.int().min(0).max(520).default(8).describe("Nonet keeps this many weekly backups from before that period."),
+    months: z.int().min(0).max(120).default(12).describe("Nonet keeps this many monthly backups."),
   })
   .prefault({});
 
@@ -28,33 +28,34 @@ const BackupKeys = z
       .regex(/^[a-z]{2}-[a-z0-9-]{1,30}$/, "a region looks like us-east")
       .optional()
       .meta({
-        description: "Linode region of the buckets. Default: the nearest other region with Object Storage.",
+        description:
+          "The backup buckets are in this Linode region. The default is the nearest other region that has Object Storage.",
         examples: ["us-east"],
       }),
     lock: BackupLock.default("governance").describe(
-      "Who can delete backups before their lock expires: " +
-        "with `governance` the owner of the Linode account, with `compliance` nobody.",
+      "The lock mode decides who can delete backups before their lock expires. " +
+        "With `governance`, the owner of the Linode account can. With `compliance`, nobody can.",
     ),
-    keep: Retention.describe("How long backups are kept."),
+    keep: Retention.describe("These keys set how long backups are kept."),
     endpoint: z
       .url({ protocol: /^https?$/ })
       .optional()
       .meta({
-        description: "URL of another S3-compatible object storage, for your own bucket.",
+        description: "To use your own bucket, set this to the URL of its S3-compatible object storage.",
         examples: ["https://s3.example.org"],
       }),
     bucket: z
       .string()
       .regex(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, "a bucket name looks like example-backups")
       .optional()
-      .meta({ description: "Name of your bucket at that endpoint.", examples: ["example-backups"] }),
+      .meta({ description: "This is the name of your own bucket at `endpoint`.", examples: ["example-backups"] }),
     credentials: z
       .string()
       .regex(/^(?!-)[^\0\r\n]+$/)
       .optional()
       .meta({
         description:
-          "File next to `nonet.yaml` with the access key for that bucket: " +
+          "This file, next to `nonet.yaml`, holds the access key for your own bucket. It contains " +
           "the lines `aws_access_key_id=…` and `aws_secret_access_key=…`.",
         examples: ["backup-key.ini"],
       }),

@@ -6,21 +6,22 @@ export const CertificateSettings = z.strictObject({
     .email()
     .optional()
     .meta({
-      description: "Contact address for the authority. Let's Encrypt sends no warnings; Nonet raises alerts instead.",
+      description:
+        "The certificate authority gets this contact address. Let's Encrypt sends no warnings, so Nonet raises alerts instead.",
       examples: ["ops@example.org"],
     }),
   directory: z
     .url({ protocol: /^https$/ })
     .default("https://acme-v02.api.letsencrypt.org/directory")
-    .describe("The authority: address of its ACME directory."),
+    .describe("Nonet orders certificates from the certificate authority that has this ACME directory URL."),
   file: z
     .string()
     .regex(/^(?!-)[^\0\r\n]+$/)
     .optional()
     .meta({
       description:
-        "PEM file beside `nonet.yaml` with a certificate of your own, those of its authorities and its key; " +
-        "it serves the domains that it covers. Nonet orders certificates for the others only if `email` is set too.",
+        "This PEM file, next to `nonet.yaml`, holds your own certificate, its CA chain and its key. " +
+        "The certificate is used for the domains that it covers. Nonet orders certificates for other domains only if `email` is also set.",
       examples: ["example-org.pem"],
     }),
 });

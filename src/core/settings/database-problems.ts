@@ -17,7 +17,7 @@ const refusedVariables: ProtectedNames = {
   "both databases must have the same data": listNames(`
     slave_run_triggers_for_rbr slave_type_conversions slave_ddl_exec_mode secure_timestamp binlog_alter_two_phase
     max_binlog_stmt_cache_size binlog_checksum slave_sql_verify_checksum`),
-  "the standby must apply all that the active database has written": listNames(`
+  "the standby must apply everything that the active database has written": listNames(`
     slave_max_statement_time slave_max_allowed_packet master_retry_count read_binlog_speed_limit`),
   "replication would leave transactions open, whose locks block a failover": listNames("autocommit completion_type"),
   "Pacemaker decides which database is active": listNames("transaction_read_only tx_read_only"),
@@ -132,7 +132,7 @@ const lowestLimits = {
 function explainValue(key: string, value: string): string | undefined {
   const variable = resolveVariable(key);
   if (setsVariable(key, "default_time_zone") && !isTimeZone(value))
-    return `MariaDB would not start with the zone ${value}; write one like Europe/Berlin, UTC or +01:00`;
+    return `MariaDB would not start with the time zone ${value}; write one like Europe/Berlin, UTC or +01:00`;
   if (/^\.{0,2}\//.test(value) && !isOnEveryNode(variable, value))
     return `a new node would not have ${value}; use /var/tmp or /var/lib/mysql`;
   if (/^y(?:es)?$/i.test(value) && variable !== "updatable_views_with_limit")

@@ -48,7 +48,7 @@ export function findDomainProblem(domain: string): string | undefined {
   const topLevel = domain.slice(domain.lastIndexOf(".") + 1).toLowerCase();
   // Browsers take every host whose last label is a number for an address, also 127.1 and 0x7f000001.
   if (/^(?:\d+|0x[\da-f]*)$/.test(topLevel)) return refuse(`${domain} is an IP address`);
-  if (topLevel === "localhost") return refuse(`${domain} leads each visitor to their own computer`);
+  if (topLevel === "localhost") return refuse(`${domain} points to each visitor's own computer`);
   return domain.replace(/^\*\./, "").includes(".") ? undefined : refuse(`${domain} is not a full domain`);
 }
 

@@ -7,10 +7,10 @@ const protocols = ["tcp", "udp"] as const;
 
 /** A port on the public addresses of a role that some networks may reach. */
 export const Opening = z.strictObject({
-  role: z.enum(roles).describe("The nodes on which it is open."),
-  port: Port.describe("The number of the port."),
-  protocol: z.enum(protocols).default("tcp").describe("Its protocol."),
-  from: z.array(Network).min(1, "name at least one network").describe("The networks that may reach it."),
+  role: z.enum(roles).describe("The port is open on the nodes of this role."),
+  port: Port.describe("This is the number of the port to open."),
+  protocol: z.enum(protocols).default("tcp").describe("The port is open for this protocol."),
+  from: z.array(Network).min(1, "name at least one network").describe("These networks may connect to the port."),
 });
 export type Opening = z.infer<typeof Opening>;
 
@@ -38,7 +38,7 @@ const builtInNames = ["INPUT", "FORWARD", "OUTPUT", "ACCEPT", "DROP", "REJECT", 
 /** `f2b-*`. */
 const ChainPattern = z
   .string()
-  .regex(/^[\w-]{1,28}\*?$/, "a chain is named like f2b-sshd, or like f2b-* for all that begin so")
+  .regex(/^[\w-]{1,28}\*?$/, "a chain is named like f2b-sshd, or like f2b-* for all chains with that prefix")
   .refine(
     (pattern) => !builtInNames.some((own) => own.startsWith(pattern.replace("*", ""))),
     "this would match a chain or target of iptables itself",
@@ -49,9 +49,11 @@ export const FirewallSettings = z.strictObject({
   open: z
     .array(z.preprocess(normalizeOpening, Opening))
     .prefault([])
-    .describe("Ports that stay open, beside those that the cluster needs."),
+    .describe("These ports stay open, in addition to the ports that the cluster needs."),
   chains: z
     .array(ChainPattern)
     .default([])
-    .describe("Chains of other tools, such as `blocklist-*`. Nonet keeps them as long as they only block."),
+    .describe(
+      "These firewall chains belong to other tools, for example `blocklist-*`. Nonet keeps them as long as they only block traffic.",
+    ),
 });

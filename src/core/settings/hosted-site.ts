@@ -36,11 +36,11 @@ const Argv = z
 const SiteCommand = z.union([
   Argv,
   z.strictObject({
-    run: Argv.describe("The program and its arguments, as a list."),
+    run: Argv.describe("This list holds the program and its arguments."),
     risk: z
       .enum(["reversible", "outage", "dataloss"])
       .default("dataloss")
-      .describe("The worst it can do when no backup copy exists."),
+      .describe("This is the worst that the command can do when no backup copy exists."),
   }),
 ]);
 
@@ -53,16 +53,18 @@ export const readCommand = (command: z.infer<typeof SiteCommand>) =>
  * for one in plans, and its description up to the first punctuation mark other than a comma is its help.
  */
 export const HostedSite = z.strictObject({
-  name: SiteName.describe("Name of the site, as in `/site deploy prod shop`: 2 to 16 lower-case letters and digits."),
+  name: SiteName.describe(
+    "This name identifies the site, as in `/site deploy prod shop`. It consists of 2 to 16 lower-case letters and digits.",
+  ),
   domains: Domains.min(1, "a site needs a domain")
-    .describe("Its domains.")
+    .describe("The site is served on these domains.")
     .meta({ examples: [["shop.example.org"]] }),
   editable: z
     .boolean()
     .optional()
     .meta({
       description:
-        "With `false`, commands cannot change or remove it. Otherwise the last change of an option wins, whether it was made in chat or here.",
+        "If this is `false`, commands cannot change or remove the site. Otherwise the most recent change to an option wins, whether it was made in chat or in this file.",
       examples: [false],
     }),
   app: z
@@ -70,32 +72,40 @@ export const HostedSite = z.strictObject({
     .default("php")
     .meta({
       title: "application",
-      description: "The [application](sites/deploy.md#applications) it runs. That sets the defaults of the keys below.",
+      description:
+        "The site runs this [application](sites/deploy.md#applications). The application determines the defaults of the keys below.",
       examples: ["laravel"],
     }),
   source: z
     .strictObject({
-      git: GitAddress.describe("Git repository; use SSH for a private one.").meta({
+      git: GitAddress.describe(
+        "The site's code comes from this Git repository. Use an SSH URL for a private repository.",
+      ).meta({
         examples: ["https://git.example.org/shop.git"],
       }),
       ref: GitRef.default("main").meta({
         title: "branch",
-        description: "Branch, tag or commit that deploys and pushes use.",
+        description: "Deploys and pushes use this branch, tag or commit.",
         examples: ["main"],
       }),
     })
     .optional()
-    .describe("Where its code comes from. If omitted, its files are on the shared storage and are uploaded by SFTP."),
+    .describe(
+      "These keys say where the site's code comes from. If you omit them, the site's files are on the shared storage, and you upload them by SFTP.",
+    ),
   documentRoot: z
     .union([z.literal("."), Folder])
     .optional()
-    .meta({ description: "Folder served to visitors; `.` is the whole site.", examples: ["public"] }),
+    .meta({
+      description: "This folder is served to visitors. Use `.` to serve the site's top-level folder.",
+      examples: ["public"],
+    }),
   build: z
     .array(Argv)
     .optional()
     .meta({
       title: "build steps",
-      description: "Commands that build a release. Each is a list of arguments.",
+      description: "These commands build a release. Each command is a list of arguments.",
       examples: [[["php", "bin/build.php"]]],
     }),
   shared: z
@@ -103,7 +113,7 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       title: "shared folders",
-      description: "Folders that outlast releases, such as uploads. All web servers share them.",
+      description: "These folders, such as uploads, are kept from one release to the next. All web servers share them.",
       examples: [["storage/app"]],
     }),
   settings: z
@@ -112,7 +122,7 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       description:
-        "File next to `nonet.yaml` with [settings and secrets](sites/settings-and-secrets.md#settings-and-secrets): the `.env` of each release.",
+        "This file, next to `nonet.yaml`, holds the site's [settings and secrets](sites/settings-and-secrets.md#settings-and-secrets). It becomes the `.env` of each release.",
       examples: ["shop.env"],
     }),
   migrate: z
@@ -120,7 +130,7 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       title: "migration steps",
-      description: "Database migrations for a new release. They run once, after a backup copy is made.",
+      description: "These commands migrate the database for a new release. They run once, after a backup copy is made.",
       examples: [[["php", "artisan", "migrate", "--force"]]],
     }),
   cron: z
@@ -130,8 +140,10 @@ export const HostedSite = z.strictObject({
           .string()
           .trim()
           .refine(isCronSchedule, "a schedule looks like `*/5 * * * *`: minute, hour, day, month, day of the week")
-          .describe("When, in UTC: minute, hour, day, month and day of the week, as in a crontab."),
-        run: Argv.describe("The program and its arguments, as a list.").meta({
+          .describe(
+            "The job runs on this schedule, in UTC. As in a crontab, the fields are minute, hour, day, month and day of the week.",
+          ),
+        run: Argv.describe("This list holds the program and its arguments.").meta({
           examples: [["php", "bin/send_mails.php"]],
         }),
       }),
@@ -139,22 +151,22 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       title: "cron jobs",
-      description: "Cron jobs, with schedules in UTC; they run on one of the web servers.",
+      description: "These cron jobs run on one of the web servers, with schedules in UTC.",
       examples: [[{ schedule: "*/5 * * * *", run: ["php", "bin/send_mails.php"] }]],
     }),
   workers: z
     .array(
       z.strictObject({
-        run: Argv.describe("The long-running program and its arguments, as a list.").meta({
+        run: Argv.describe("This list holds the long-running program and its arguments.").meta({
           examples: [["php", "artisan", "queue:work"]],
         }),
-        count: z.int().min(1).max(20).default(1).describe("Number of processes on each web server."),
+        count: z.int().min(1).max(20).default(1).describe("Each web server runs this many processes of the program."),
       }),
     )
     .default([])
     .meta({
       title: "queue workers",
-      description: "Long-running programs, such as queue workers.",
+      description: "These programs, such as queue workers, run continuously.",
       examples: [[{ run: ["php", "artisan", "queue:work"], count: 2 }]],
     }),
   php: z
@@ -174,7 +186,7 @@ export const HostedSite = z.strictObject({
     .default({})
     .meta({
       title: "PHP settings",
-      description: "Its PHP settings, as in `php.ini`.",
+      description: "The site uses these PHP settings, named as in `php.ini`.",
       examples: [{ memory_limit: "256M" }],
     }),
   commands: z
@@ -182,7 +194,7 @@ export const HostedSite = z.strictObject({
     .default({})
     .meta({
       description:
-        "Named commands for `/site run`: each a list of arguments, or `run` with its [risk](sites/rollback.md#what-can-be-undone).",
+        "You can run these named commands with `/site run`. Each is either a list of arguments, or a section with the keys `run` and [`risk`](sites/rollback.md#what-can-be-undone).",
       examples: [{ "clear-cache": { run: ["php", "artisan", "cache:clear"], risk: "reversible" } }],
     }),
   files: z
@@ -190,7 +202,7 @@ export const HostedSite = z.strictObject({
     .default([])
     .meta({
       title: "SFTP keys",
-      description: "Who may upload files [by SFTP](sites/sftp.md). They get no shell.",
+      description: "These people may upload files [by SFTP](sites/sftp.md). They get no shell access.",
       examples: [[sftpUserExample]],
     }),
   storageMb: z
@@ -201,7 +213,7 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "storage quota",
       description:
-        "Its quota in MB [on the shared storage](sites/files.md#storage-space-and-quotas). Default: the space that other sites leave free, minus a tenth.",
+        "The site may use this many MB [on the shared storage](sites/files.md#storage-space-and-quotas). By default, it may use the space that other sites leave free, minus a tenth.",
       examples: [10_240],
     }),
   check: z
@@ -210,7 +222,7 @@ export const HostedSite = z.strictObject({
     .default("/")
     .meta({
       title: "check page",
-      description: "Health check path that must respond before a release goes live.",
+      description: "This health check path must respond before a release goes live.",
       examples: ["/up"],
     }),
   cache: z
@@ -219,7 +231,7 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "page cache",
       description:
-        "Whether load balancers [keep its pages](sites/page-cache.md#page-cache) for five seconds. Default: `false`.",
+        "If this is on, the load balancers [cache the site's pages](sites/page-cache.md#page-cache) for five seconds. The default is `false`.",
       examples: [true],
     }),
   server: z
@@ -228,7 +240,7 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "web server",
       description:
-        "With `apache`, it follows `.htaccess` files: Apache runs between nginx and PHP. Default: `nginx`, until an import or a deploy needs Apache.",
+        "With `apache`, the site's `.htaccess` files take effect. Apache then runs between nginx and PHP. The default is `nginx`, until an import or a deploy needs Apache.",
       examples: ["apache"],
     }),
   proxies: TrustedProxies,
@@ -240,7 +252,7 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "upload limit",
       description:
-        "Upload limit of one request, in MB. Default: that of the cluster, which is 64 MB unless you raise it.",
+        "One request may upload at most this many MB. The default is the cluster's limit, which is 64 MB unless you raise it.",
       examples: [256],
     }),
   mainDomain: z
@@ -248,7 +260,7 @@ export const HostedSite = z.strictObject({
     .overwrite(normalizeDomain)
     .optional()
     .meta({
-      description: "The one of its domains to which the others redirect. Default: each domain serves the site.",
+      description: "The site's other domains redirect to this domain. By default, every domain serves the site.",
       examples: ["shop.example.org"],
     }),
   phpWorkers: z
@@ -259,10 +271,12 @@ export const HostedSite = z.strictObject({
     .meta({
       title: "number of PHP workers",
       description:
-        "How many of its pages each web server computes at once. Default: [by the machine's size](sites/php.md#php-workers).",
+        "Each web server handles up to this many of the site's PHP requests concurrently. The default [depends on the machine's size](sites/php.md#php-workers).",
       examples: [20],
     }),
-  mail: SiteMail.optional().describe("Sender and limit of its [mail](sites/mail.md#mail)."),
+  mail: SiteMail.optional().describe(
+    "These keys set the sender address and the hourly limit for the site's [mail](sites/mail.md#mail).",
+  ),
 });
 export type HostedSite = z.infer<typeof HostedSite>;
 

@@ -20,7 +20,7 @@ export const HostedSites = z
   })
   .default([])
   .meta({
-    description: "[Sites](sites/add-a-site.md) that share the cluster, each with its own user, database and password.",
+    description: "These [sites](sites/add-a-site.md) share the cluster. Each has its own user, database and password.",
     examples: [
       [
         {

@@ -18,32 +18,35 @@ export const MailSettings = z.strictObject({
     .refine((relay) => Number(relay.split(":")[1] ?? 0) <= 65_535, "a port is at most 65535")
     .meta({
       description:
-        "SMTP server of your mail service. Default port: 2525, or the known one of Amazon SES, Google and Microsoft 365.",
+        "This is the SMTP server of your mail service. The default port is 2525, except for Amazon SES, Google and Microsoft 365, whose ports Nonet knows.",
       examples: ["smtp.example.net"],
     }),
   user: z
     .string()
     .regex(/^[!-~]+$/, "a user name has no spaces")
-    .meta({ description: "The account there; its password is `MAIL_PASSWORD`.", examples: ["nonet"] }),
+    .meta({
+      description: "This is your user name at the mail service. Put its password in `MAIL_PASSWORD`.",
+      examples: ["nonet"],
+    }),
   spf: z
     .string()
     .regex(/^[\w-]+(?:\.[\w-]+)+$/, "write only the domain after include:, like spf.example.net")
     .optional()
     .meta({
-      description: "The domain that the service wants after `include:` in SPF records, for `/mail test`.",
+      description: "Your mail service asks for this domain after `include:` in SPF records. `/mail test` uses it.",
       examples: ["spf.example.net"],
     }),
   dkim: z
     .string()
     .regex(/^[\w-]+$/, "write only the selector before ._domainkey, like s1")
     .optional()
-    .meta({ description: "The service's DKIM selector, for `/mail test`.", examples: ["s1"] }),
+    .meta({ description: "This is your mail service's DKIM selector. `/mail test` uses it.", examples: ["s1"] }),
   alarms: z
     .array(MailAddress)
     .default([])
     .meta({
       description:
-        "Who gets a mail from admin1 when the bot is silent for five minutes. The first one is also its sender.",
+        "admin1 sends a mail to these addresses when the bot has been silent for five minutes. The first address is also the sender.",
       examples: [["ops@example.org"]],
     }),
 });
@@ -53,7 +56,8 @@ export type MailSettings = z.infer<typeof MailSettings>;
 export const SiteMail = z.strictObject({
   from: MailAddress.optional().meta({
     title: "mail sender",
-    description: "The sender of its mail. Default: `noreply@` its first domain, `wordpress@` for WordPress.",
+    description:
+      "The site's mail is sent from this address. The default is `noreply@` (`wordpress@` for WordPress) followed by the site's first domain.",
     examples: ["shop@example.org"],
   }),
   hourly: z
@@ -63,7 +67,7 @@ export const SiteMail = z.strictObject({
     .default(200)
     .meta({
       title: "hourly mail limit",
-      description: "Recipients of its mail in an hour; further mails are held.",
+      description: "The site may send mail to this many recipients per hour. Any further mail is held.",
       examples: [200],
     }),
 });

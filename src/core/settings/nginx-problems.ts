@@ -14,17 +14,18 @@ const refusedEverywhere: ProtectedNames = {
     worker_* accept_mutex* multi_accept use user pid daemon master_process env load_module pcre_jit thread_pool
     timer_resolution events http server location upstream map geo split_clients types if limit_except listen server_name
     return rewrite set break try_files alias internal valid_referers stub_status *_pass keepalive ip_hash least_conn hash`),
-  "it would collide with Nonet's own rate limits, and count its checks": listNames("limit_req* limit_conn*"),
+  "it would collide with Nonet's own rate limits, and would count Nonet's health checks":
+    listNames("limit_req* limit_conn*"),
   "Nonet's checks must reach the sites": listNames("auth_basic* auth_request* satisfy ssl_reject_handshake"),
   "a new node would not have that file or folder": listNames(`
     *_temp_path ssl_dhparam ssl_crl ssl_*_certificate ssl_*_file ssl_session_ticket_key`),
   "deploys and pauses must take effect at once": listNames("open_file_cache*"),
-  "requests must reach the sites as they came": listNames(`
+  "requests must reach the sites unchanged": listNames(`
     proxy_method proxy_set_body proxy_bind *_pass_request_* fastcgi_split_path_info merge_slashes`),
   "the page cache depends on it": listNames(`
     proxy_ignore_headers *_no_cache proxy_store* fastcgi_store* recursive_error_pages add_header_inherit`),
   "Nonet sizes it for the longest domains": listNames("server_names_hash_bucket_size map_hash_bucket_size"),
-  "the queue before PHP and the choice of web servers depend on it": listNames(
+  "the queue in front of PHP and the choice of web servers depend on it": listNames(
     "lua_* *_by_lua* fastcgi_ignore_client_abort",
   ),
   "Nonet reads and shortens the logs": listNames("log_format"),
@@ -55,7 +56,7 @@ const explainRefusal = (role: NginxRole, name: string): string | undefined =>
   explainProtection(refusedEverywhere, name) ?? explainProtection(refusedByRole[role], name);
 
 function explainUnused(role: NginxRole, name: string): string | undefined {
-  if (isAmong(unusedModules, name)) return `${name} does nothing, because no request passes that module`;
+  if (isAmong(unusedModules, name)) return `${name} does nothing, because no request passes through that module`;
   return isAmong(unusedByRole[role], name) ? `${name} does nothing here, because ${belongsElsewhere[role]}` : undefined;
 }
 
@@ -78,7 +79,7 @@ function explainValue(name: string, directives: Directives): string | undefined 
   if (lines.some((line) => widensCaching(name, line)))
     return "it also applies to private pages, which caches could then show to other visitors; remove it, and let the site send its own headers";
   if (name === "error_page" && lines.some((line) => /(?:^| )50[24] /.test(line)))
-    return "by 502 and 504, the load balancer knows when to prefer another web server; remove these codes";
+    return "the load balancer relies on 502 and 504 to know when to prefer another web server; remove these codes";
   const denied = name === "allow" ? listArguments(directives["deny"]) : [];
   const both = lines.find((network) => denied.includes(network));
   return both && `${both} is denied as well; remove one of them`;
@@ -86,7 +87,7 @@ function explainValue(name: string, directives: Directives): string | undefined 
 
 function explainIdleValue(role: NginxRole, name: string, directives: Directives): string | undefined {
   if (role === "lb" && name === "gzip" && listArguments(directives[name]).includes("off"))
-    return "it is the web servers that compress; move it to nginx.web";
+    return "compression happens on the web servers; move it to nginx.web";
   if (name === "allow" && listArguments(directives["deny"]).length === 0)
     return "nginx allows everybody who is not denied; add deny: all";
   return undefined;
@@ -102,7 +103,8 @@ function findHiddenLimits({ lb = {}, web = {} }: NginxSettings): SettingProblem[
       inner: parseSeconds(web["fastcgi_read_timeout"]),
     },
   ];
-  const message = "it cuts the higher limit of nginx.web short; remove it, and the load balancers follow that one";
+  const message =
+    "it overrides the higher limit in nginx.web; remove it, and the load balancers will use that higher limit";
   return limits
     .filter(({ outer = Infinity, inner = 0 }) => outer < inner)
     .map(({ name }) => ({ path: ["nginx", "lb", name], message, isHarmless: true }));

@@ -7,32 +7,39 @@ export const NightSettings = z
   .strictObject({
     hours: z
       .strictObject({
-        from: TimeOfDay.default("22:00").describe("Start of the night."),
-        to: TimeOfDay.default("07:00").describe("End of the night, when the report comes."),
-        timezone: Timezone.meta({ description: "Time zone of both.", examples: ["Europe/Berlin"] }),
+        from: TimeOfDay.default("22:00").describe("The night starts at this time."),
+        to: TimeOfDay.default("07:00").describe("The night ends at this time, and Nonet then sends its report."),
+        timezone: Timezone.meta({
+          description: "The start and the end of the night are in this time zone.",
+          examples: ["Europe/Berlin"],
+        }),
       })
       .refine(({ from, to }) => from !== to, "a night cannot start and end at the same time")
-      .describe("Nothing begins outside of these hours."),
+      .describe("Nonet starts unattended runs only during these hours."),
     may: z
       .array(z.enum(["rejoin", "scale", "updates"]))
       .default(["rejoin"])
       .meta({
         description:
-          "`rejoin` boots a node that is off; `scale` adds a web server when they are full; `updates` installs pending updates once a week.",
+          "Nonet may take these actions unattended. `rejoin` boots a node that is off. `scale` adds a web server when the web servers are at capacity. `updates` installs pending updates once a week.",
         examples: [["rejoin", "scale"]],
       }),
     updatesOn: z
       .enum(weekdays)
       .optional()
       .meta({
-        description: "The day on whose evening the night of `updates` begins; Saturday by default.",
+        description:
+          "Nonet installs updates in the night that begins on the evening of this day. The default is Saturday.",
         examples: ["tuesday"],
       }),
     monthlyUsd: z
       .number()
       .positive()
       .optional()
-      .meta({ description: "What the whole cluster may cost a month at most; `scale` needs it.", examples: [200] }),
+      .meta({
+        description: "The whole cluster may cost at most this many US dollars a month. `scale` requires this limit.",
+        examples: [200],
+      }),
   })
   .refine(({ may, monthlyUsd }) => !may.includes("scale") || monthlyUsd !== undefined, {
     error: "scale needs a limit for the bill: add monthlyUsd",

@@ -84,7 +84,7 @@ const protectedDirectives: ProtectedNames = {
     "proxy_http_version",
     "proxy_intercept_errors",
   ],
-  "balancers and web servers must trust only one another": [
+  "load balancers and web servers must trust only one another": [
     "proxy_ssl*",
     "proxy_set_header",
     "set_real_ip_from",
@@ -92,7 +92,13 @@ const protectedDirectives: ProtectedNames = {
     "ssl_certificate*",
     "ssl_verify_client",
   ],
-  "sites must stay apart": ["disable_symlinks", "root", "fastcgi_param", "proxy_cache*", "fastcgi_cache*"],
+  "sites must stay isolated from each other": [
+    "disable_symlinks",
+    "root",
+    "fastcgi_param",
+    "proxy_cache*",
+    "fastcgi_cache*",
+  ],
   "Nonet reads and shortens the logs": ["access_log", "error_log"],
   "Nonet could not compare that file": ["include"],
 };
@@ -157,8 +163,8 @@ export type Directives = z.infer<typeof Directives>;
 
 /** The key `nginx` of a cluster. */
 export const NginxSettings = z.strictObject({
-  lb: Directives.optional().describe("On load balancers."),
-  web: Directives.optional().describe("On web servers."),
+  lb: Directives.optional().describe("These directives apply on the load balancers."),
+  web: Directives.optional().describe("These directives apply on the web servers."),
 });
 export type NginxSettings = z.infer<typeof NginxSettings>;
 export type NginxRole = keyof NginxSettings;

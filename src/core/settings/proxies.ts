@@ -23,7 +23,10 @@ const TrustedProxy = z
     error: "a proxy is cloudflare, an address, or a network like 203.0.113.0/24",
     abort: true,
   })
-  .refine(isNarrowEnough, "a proxy's network is at most a /8, or a /16 in IPv6: everybody in it can claim any address");
+  .refine(
+    isNarrowEnough,
+    "a proxy's network can be no larger than a /8 (a /16 in IPv6), because anybody in it can claim any visitor address",
+  );
 
 /** The key `proxies` of a site. */
 export const TrustedProxies = z
@@ -31,7 +34,7 @@ export const TrustedProxies = z
   .optional()
   .meta({
     description:
-      "[Proxies in front of it](sites/proxies.md), such as `cloudflare`, addresses or networks. " +
-      "They may name a visitor's address.",
+      "The site is behind these [proxies](sites/proxies.md), given as `cloudflare`, addresses or networks. " +
+      "They are trusted to report a visitor's address.",
     examples: [[cloudflare]],
   });

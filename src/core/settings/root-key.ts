@@ -4,8 +4,8 @@ function explainKey(text: string): string {
   if (text.includes("PRIVATE KEY")) return "this is a private key; a public one is in a file like id_ed25519.pub";
   if (text.includes("\n")) return "it has several lines; write each key on one, like ssh-ed25519 AAAA…";
   if (/\s(?:sk-)?(?:ssh|ecdsa)-\S+ AAAA/.test(text))
-    return "options like from= are not supported; remove all before the type of the key, and limit networks with operators";
-  return "a public key is like ssh-ed25519 AAAA…";
+    return "options like from= are not supported; remove everything before the key type, and restrict networks with the “operators” setting";
+  return "a public key looks like ssh-ed25519 AAAA…";
 }
 
 /** An entry of `rootKeys`. A block scalar of YAML ends with a line break. */

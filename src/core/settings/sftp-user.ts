@@ -6,7 +6,7 @@ export const SftpUser = z.strictObject({
   name: z
     .string()
     .regex(/^[a-z][a-z0-9._-]{0,31}$/, "a person's name looks like alice")
-    .describe("Name of the person."),
+    .describe("This name identifies the person."),
   key: z
     .string()
     .trim()
@@ -14,15 +14,16 @@ export const SftpUser = z.strictObject({
       /^(?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d+|sk-ssh-ed25519@openssh\.com|sk-ecdsa-sha2-nistp256@openssh\.com) [A-Za-z0-9+/]{60,2000}={0,2}(?: [^\0\r\n]*)?$/,
       "a public SSH key is one line, like ssh-ed25519 AAAA…: the content of ~/.ssh/id_ed25519.pub",
     )
-    .describe("Public SSH key."),
-  from: z.array(Network).min(1, "list at least one network").describe("Networks the person may connect from."),
+    .describe("The person logs in with this public SSH key."),
+  from: z.array(Network).min(1, "list at least one network").describe("The person may connect from these networks."),
   until: z.iso
-    .datetime({ offset: true, error: "the end of a key looks like 2027-01-17T18:00:00Z" })
+    .datetime({ offset: true, error: "a key's expiry time looks like 2027-01-17T18:00:00Z" })
     // iptables counts seconds in 32 bits.
-    .refine((until) => until > "2000" && until < "2038", "the end of a key must lie between the years 2000 and 2037")
+    .refine((until) => until > "2000" && until < "2038", "a key's expiry time must be between the years 2000 and 2037")
     .optional()
     .meta({
-      description: "When the key and its open sessions end. Default: never.",
+      description:
+        "At this time, the key expires and its open sessions are terminated. By default, the key never expires.",
       examples: ["2027-01-17T18:00:00Z"],
     }),
 });

@@ -133,7 +133,7 @@ const sftpKeys: EntrySyntax<SftpUser> = {
     // The text is not repeated, because it may be a private key.
     const [, name = "", key = "", from = "", word, end = ""] = keyPattern.exec(text) ?? [];
     if (name === "") throw badEntry(`an entry needs a name, a public key and a network, like “${example}”`);
-    if (word === "for") throw badEntry(`${quoteText(end)} is no duration such as 12h, 7d or 2w`);
+    if (word === "for") throw badEntry(`${quoteText(end)} is not a duration such as 12h, 7d or 2w`);
     const unquoted = key.startsWith('"') ? parseArguments(key).join(" ") : key;
     return { name, key: unquoted, from: from.split(/[ ,]+/), ...(word !== undefined && { until: end }) };
   },
@@ -141,7 +141,7 @@ const sftpKeys: EntrySyntax<SftpUser> = {
   name: ({ name }) => name,
   describe: (user) =>
     `${user.name} (key …${readKeyBody(user).slice(-12)}) from ${user.from.join(", ")}, ${
-      user.until === undefined ? "without an end" : `until ${formatDateTime(Date.parse(user.until))}`
+      user.until === undefined ? "with no expiry" : `until ${formatDateTime(Date.parse(user.until))}`
     }`,
   pin(text, clock) {
     const [, , , , word, end = ""] = keyPattern.exec(text) ?? [];

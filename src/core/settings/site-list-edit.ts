@@ -57,7 +57,7 @@ export function editList(syntax: EntrySyntax, present: readonly unknown[], text:
   if (typed.some((entry) => entry.sign === null || entry.text === "")) {
     throw badEntry(
       "some entries have + or - before them, and others are empty or have no sign",
-      "Give each entry a sign to add or remove it, or none to replace the whole list.",
+      "Put + or - before every entry to add or remove it, or use no signs to replace the whole list.",
     );
   }
 

@@ -36,5 +36,5 @@ export function writeDuration(milliseconds: number): string {
 export const LimitedDuration = z
   .string()
   .regex(pattern, { error: explainMistake, abort: true })
-  .refine((text) => toMilliseconds(text) <= 90 * dayMs, "the longest is 90d")
+  .refine((text) => toMilliseconds(text) <= 90 * dayMs, "the maximum duration is 90d")
   .meta({ examples: ["2h"], suggestions: ["30m", "2h", "1d", "7d"] });

@@ -172,7 +172,7 @@ function findLastDate(said: SaidDate, time: Temporal.PlainTime, now: Temporal.Zo
   if (latest === undefined || passed === undefined) throw new TypeError("the date was not checked");
   if (passed === latest) return passed.toPlainDate();
   throw badTime(
-    `${formatClock(latest)} is still to come, so the year is ambiguous.`,
+    `${formatClock(latest)} is still in the future, so the year is ambiguous.`,
     `Write ${formatClock(latest)} or ${formatClock(passed)}.`,
   );
 }

@@ -28,7 +28,7 @@ export const driftAlerts = {
     severity: "warning",
     headline: "a program on {node} would not restart",
     advice:
-      "Its configuration has an error. Rebuilding the node ends that, but loses its own files; to keep them, correct the error by hand.",
+      "Its configuration has an error. Rebuilding the node fixes the error, but deletes the node's local files; to keep them, correct the error by hand.",
     allClear: "{node}'s settings are valid",
   },
   "settings differ": {
@@ -46,7 +46,7 @@ export const driftAlerts = {
     foundBy: "root keys",
     severity: "warning",
     headline: "an unknown key has root on {node}",
-    advice: "Remove it from /root/.ssh on the node, or add it to “rootKeys” of the cluster in nonet.yaml.",
+    advice: "Remove the key from /root/.ssh on the node, or add it to the cluster's “rootKeys” in nonet.yaml.",
     allClear: "{node} has only known keys",
   },
 } as const satisfies Record<string, AlertDefinition>;

@@ -18,7 +18,7 @@ export const linodeAlerts = {
     foundBy: "maintenance",
     severity: "critical",
     headline: "Linode will stop both {role} nodes",
-    advice: "No node could take over. Ask Linode support for another time, or migrate one of them beforehand.",
+    advice: "No node could take over. Ask Linode support for another time, or migrate one of the nodes beforehand.",
     allClear: "the maintenance overlap is gone",
     traits: ["forbidsUnattended"],
   },

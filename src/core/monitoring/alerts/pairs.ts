@@ -9,7 +9,7 @@ export const pairAlerts = {
     confirmations: 2,
     headline: "{node} has no quorum",
     advice:
-      "A node without quorum stops its resources and starts none, until it reaches its peer or admin1. A repair restores the services and firewall rules for that.",
+      "A node without quorum stops its resources and starts none, until it reaches its peer or admin1. A repair restores the services and firewall rules that this requires.",
     allClear: "{node} has quorum again",
     evidence: ["node"],
     repair: { trouble: "different" },
@@ -68,7 +68,7 @@ export const pairAlerts = {
     confirmations: 2,
     headline: "{node} cannot take over",
     advice:
-      "If its peer failed now, the site would be down. Rejoining the node removes what keeps Pacemaker from using it.",
+      "If its peer failed now, the site would be down. Rejoining the node clears whatever prevents Pacemaker from using it.",
     allClear: "{node} can take over again",
     repair: { trouble: "unused" },
   },
@@ -89,7 +89,7 @@ export const pairAlerts = {
     always: true,
     headline: "{node} could not be switched off",
     advice:
-      "Pacemaker switches off a node that it has lost control of, and fails over only after that. Its attempt failed, so it needs your help.",
+      "Pacemaker switches off a node that it has lost control of, and fails over only after that. The attempt to switch this node off failed, so you must intervene.",
     allClear: "fencing of {node} is over",
     outcome: "Pacemaker no longer waits for the node to be switched off.",
     repair: { trouble: "silent" },
@@ -102,7 +102,7 @@ export const pairAlerts = {
     confirmations: 2,
     headline: "{node} is being switched off",
     advice:
-      "Pacemaker switches off a node that it has lost control of, and fails over only after that. Let it finish; inspecting shows how far it is, and changes nothing.",
+      "Pacemaker switches off a node that it has lost control of, and fails over only after that. Let it finish; an inspection shows the progress and changes nothing.",
     allClear: "fencing of {node} is over",
     outcome: "Pacemaker no longer waits for the node to be switched off.",
     repair: { command: "/inspect pacemaker {cluster}", label: "Inspect pacemaker" },
@@ -116,7 +116,7 @@ export const pairAlerts = {
     confirmations: 2,
     headline: "{role} failover is suspended",
     advice:
-      "The pair does not recover from a failure. Once the work on it is done, rejoin either node to end that mode.",
+      "The pair will not recover from a failure. Once the work on it is done, rejoin either node to end maintenance mode.",
     allClear: "{role} failover is on again",
     repair: { trouble: "unused" },
   },
@@ -146,7 +146,8 @@ export const pairAlerts = {
     severity: "warning",
     confirmations: 2,
     headline: "a part of the {role} has failed",
-    advice: "Pacemaker could not recover it. Rejoining makes it try again, on both nodes of the pair.",
+    advice:
+      "Pacemaker could not recover the failed resource. Rejoining makes Pacemaker try again on both nodes of the pair.",
     allClear: "the {role} has recovered",
     repair: { trouble: "unused" },
   },
@@ -156,7 +157,8 @@ export const pairAlerts = {
     severity: "warning",
     confirmations: 2,
     headline: "Pacemaker has a failure on {node}",
-    advice: "Pacemaker could not recover it. Rejoining makes it try again, on both nodes of the pair.",
+    advice:
+      "Pacemaker could not recover the failed resource. Rejoining makes Pacemaker try again on both nodes of the pair.",
     allClear: "{node} has recovered",
     repair: { trouble: "unused" },
   },

@@ -9,7 +9,7 @@ export const storageAlerts = {
     severity: "critical",
     always: true,
     headline: "both storage nodes accept writes",
-    advice: "Their data diverges (split-brain). Restart the one that Pacemaker has not chosen, now.",
+    advice: "Their data is diverging (split-brain). Immediately restart the node that Pacemaker has not chosen.",
     allClear: "only one storage node writes",
     visitors: mayLoseWrites,
     evidence: allSources,
@@ -59,7 +59,8 @@ export const storageAlerts = {
     severity: "critical",
     confirmations: 2,
     headline: "the two storage disks have split",
-    advice: "Both disks may hold changes that the other one lacks. Rejoining the standby asks which to keep.",
+    advice:
+      "Each disk may hold changes that the other lacks. When you rejoin the standby, Nonet asks which disk's data to keep.",
     allClear: "the storage is mirrored again",
     evidence: allSources,
     repair: { trouble: "unused", of: "standby" },

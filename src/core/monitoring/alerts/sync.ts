@@ -12,7 +12,10 @@ export const syncAlerts = {
     allClear: "the {role} is back",
     visitors: mayFailRequests,
     repair: { trouble: "unused" },
-    waitsFor: { code: "good-copy", text: "{node} to become active, because only it is sure to have all writes" },
+    waitsFor: {
+      code: "good-copy",
+      text: "{node} to become active, because it is the only node known to have all writes",
+    },
     traits: ["roleUnserved", "needsBothNodes"],
   },
   "sync copy": {
@@ -21,7 +24,8 @@ export const syncAlerts = {
     severity: "warning",
     confirmations: 2,
     headline: "the {role} has only one good copy",
-    advice: "If that node fails, its peer does not take over. The button makes sure that the peer catches up.",
+    advice:
+      "If the node with the good copy fails, its peer will not take over. The button makes sure that the peer catches up.",
     allClear: "there are two good copies again",
     repair: { trouble: "unused" },
     waitsFor: { code: "catch-up", text: "{node} to catch up" },
@@ -34,7 +38,7 @@ export const syncAlerts = {
     confirmations: 2,
     headline: "the {role} cannot fail over",
     advice:
-      "No takeover is possible, and writes would wait if the standby failed. A repair starts nonet-fencing.service on admin1, which keeps the record.",
+      "No takeover is possible, and writes would wait if the standby failed. A repair starts nonet-fencing.service on admin1, which keeps the record of the node that has all writes.",
     allClear: "the sync record is readable",
     repair: { trouble: "different" },
   },
@@ -45,7 +49,7 @@ export const syncAlerts = {
     confirmations: 2,
     headline: "the {role} cannot fail over",
     advice:
-      "No takeover is possible, and writes would wait if the standby failed. Rejoining the standby brings both in sync, which settles the record.",
+      "No takeover is possible, and writes would wait if the standby failed. Rejoining the standby brings both nodes in sync, which resolves the sync record.",
     allClear: "the sync record is clear again",
     repair: { trouble: "unused", of: "standby" },
     traits: ["needsBothNodes"],
@@ -57,7 +61,7 @@ export const syncAlerts = {
     confirmations: 2,
     headline: "{node} is shut out until it restarts",
     advice:
-      "It cannot take over. You can rejoin it now: that waits for Linode to carry out the order of admin1, then returns the node to service.",
+      "The node cannot take over. You can rejoin it now: the rejoin waits for Linode to carry out admin1's fencing request, then returns the node to service.",
     allClear: "{node} is no longer shut out",
     repair: { trouble: "unused" },
     traits: ["needsBothNodes", "signOfLoss"],
@@ -68,7 +72,7 @@ export const syncAlerts = {
     severity: "warning",
     confirmations: 2,
     headline: "the sync guard of {node} is stopped",
-    advice: "The node can neither take over nor go on alone: writes would wait if its peer failed.",
+    advice: "The node can neither take over nor continue alone: writes would wait if its peer failed.",
     allClear: "the sync guard of {node} runs",
     repair: { trouble: "different" },
   },
