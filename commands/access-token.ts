@@ -6,7 +6,7 @@ import { OpsError } from "#core/util/errors.ts";
 
 export default command({
   name: "access token",
-  summary: "Make the token with which an AI assistant connects, at the console only",
+  summary: "Create the token that an AI assistant connects with, at the console only",
   access: "admin",
   changes: "all clusters",
   hasSecrets: true,
@@ -20,15 +20,15 @@ export default command({
     if (via !== "console") {
       throw new OpsError({
         code: "console_only",
-        message: "An agent's token is made at the console only, because it must not appear in chat.",
-        state: "No token was made.",
+        message: "An agent's token can only be created at the console, because it must not appear in chat.",
+        state: "No token was created.",
         hint: `On the machine that runs the bot, type: ${formatCommandLine("run", "'/access token NAME'")}`,
       });
     }
     const { person, url, token } = await issueAgentToken(agent);
     return respond({
       ok: true,
-      verdict: `The agent ${agent}, which acts for ${person}, has a new token; an earlier one no longer works.`,
+      verdict: `The agent ${agent}, which acts for ${person}, has a new token. Any earlier token no longer works.`,
       text: `Put this into the configuration of its MCP client. The token is not shown again.\n${formatClientConfig({ url, token })}`,
       data: { url, token },
     });

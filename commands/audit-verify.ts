@@ -11,7 +11,7 @@ export default command({
     hash: z
       .string()
       .regex(/^[0-9a-f]{12,64}$/, "a hash is 12 to 64 hexadecimal digits")
-      .describe("a hash noted earlier, to check that its record is still there")
+      .describe("a hash noted earlier, to check that its record is still in the log")
       .meta({ examples: ["0f1e2d3c4b5a"] })
       .optional(),
   }),

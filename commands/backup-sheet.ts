@@ -20,7 +20,7 @@ export default command({
       .string()
       .trim()
       .toLowerCase()
-      .regex(/^[a-z0-9]{6}$/, "the word of a recovery sheet has six letters or digits")
+      .regex(/^[a-z0-9]{6}$/, "the confirmation word of a recovery sheet has six letters or digits")
       .optional()
       .describe("confirmation word printed on the sheet")
       .meta({ examples: ["k7qp9w"] }),
@@ -40,7 +40,7 @@ export default command({
     if (word !== getConfirmationWord(access, cluster)) throw wrongWordError(cluster, word);
     const confirmation: BackupSheet = { at: Math.floor(now / 1000), by: actor, word };
     await services.snapshots.keep(cluster, backupSheetSnapshot, confirmation);
-    return respond({ ok: true, verdict: `Recorded that ${actor} has kept the recovery sheet of ${cluster}.` });
+    return respond({ ok: true, verdict: `Recorded that ${actor} has stored the recovery sheet of ${cluster}.` });
   },
 });
 
@@ -48,7 +48,7 @@ function consoleOnlyError(cluster: string): OpsError {
   const print = formatCommandLine("recovery-sheet", cluster);
   return new OpsError({
     code: "console_only",
-    message: "The recovery sheet is shown at the console only, because it opens all backups.",
+    message: "The recovery sheet is shown only at the console, because it gives access to all backups.",
     state: "Nothing was shown.",
     hint:
       `${print} prints it, on the machine that runs the bot. Then confirm with the word printed on it: ` +
@@ -60,7 +60,7 @@ function wrongWordError(cluster: string, word: string): OpsError {
   const print = formatCommandLine("recovery-sheet", cluster);
   return new OpsError({
     code: "wrong_word",
-    message: `${word} is not the word of the current recovery sheet of ${cluster}.`,
+    message: `${word} is not the confirmation word of the current recovery sheet of ${cluster}.`,
     state: "Nothing was recorded.",
     hint:
       "If your sheet shows this word, it is outdated and no longer opens the backups: " +

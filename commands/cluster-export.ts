@@ -18,7 +18,7 @@ export default command({
     const isWhole =
       context.runs.maySeeDetails(build, { cluster }) || blueprint.sites.flatMap(listPrograms).length === 0;
     const clusters = [isWhole ? blueprint : { ...blueprint, sites: blueprint.sites.map(hideSiteArguments) }];
-    const note = isWhole ? "" : ", without the arguments of programs, which need the right to /cluster build";
+    const note = isWhole ? "" : ", without program arguments (to see them, you need permission to run /cluster build)";
     return respond({
       ok: true,
       verdict: `The blueprint of ${cluster}${note}:`,

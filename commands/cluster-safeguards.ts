@@ -18,7 +18,7 @@ export default command({
     const missing = await readMissingSafeguards(context.services, cluster);
     const data = { missing: missing.map(({ name }) => name) };
     if (missing.length === 0)
-      return respond({ ok: true, verdict: `${cluster} has every safeguard that it has not declined.`, data });
+      return respond({ ok: true, verdict: `${cluster} has all safeguards, apart from any that were declined.`, data });
     const verdict = `Before production, ${cluster} still lacks ${pluralize(missing.length, "safeguard")}.`;
     return respond(
       warnIf(true, { ok: true, verdict, text: describeMissingSafeguards(cluster, missing).join("\n"), data }),

@@ -26,7 +26,7 @@ export default command({
     const next = [{ command: `/inspect iptables ${name}`, label: "Compare with the nodes", isOptional: true }];
     if (rows.length === 0)
       return respond({ ok: true, verdict: `${name} declares only the rules that the cluster needs.`, next });
-    const verdict = `${name} declares ${pluralize(rows.length, "rule")} beside those that the cluster needs.`;
+    const verdict = `${name} declares ${pluralize(rows.length, "rule")} in addition to those that the cluster needs.`;
     return respond({ ok: true, verdict, table: { columns: ["rule", "until", "by", "reason"], rows }, next });
   },
 });

@@ -39,7 +39,7 @@ export default command({
     const respondNotAllowed = (why: string) =>
       respond({
         ok: true,
-        verdict: `Nonet does nothing alone on ${cluster}, because ${why}`,
+        verdict: `Nonet takes no unattended actions on ${cluster}, because ${why}`,
         ...details,
         next: [{ command: `/nights allow ${cluster}`, label: "Allow it" }],
         data: { allowed: false },

@@ -7,7 +7,7 @@ import { listPermitGivers } from "#features/nights/permit-givers.ts";
 
 export default command({
   name: "nights stop",
-  summary: "Turn off unattended actions on all clusters, whichever you name; for one, use /nights skip",
+  summary: "Turn off unattended actions on all clusters, even if you name one; for just one, use /nights skip",
   access: "viewer",
   changes: "all clusters",
   input: z.object({ cluster: ClusterName }),
@@ -23,6 +23,6 @@ export default command({
     const text =
       "A run in progress continues unless you cancel it on its card. " +
       "/nights allow turns unattended actions back on, one cluster at a time.";
-    return respond({ ok: true, verdict: "Nonet starts nothing by itself any more, on any cluster", text });
+    return respond({ ok: true, verdict: "Nonet no longer starts anything by itself on any cluster", text });
   },
 });

@@ -19,7 +19,7 @@ export default command({
     const { open = [] } = (await context.services.monitor.round(cluster)) ?? {};
     const muted = open.filter(({ key, told }) => !told && isMuted([mute], key));
     const text = muted.map(({ title }) => `muted now: ${title}`).join("\n");
-    const verdict = compose`${describeMute(mute, context.services.clock.now())}. Problems that remain are reported then.`;
+    const verdict = compose`${describeMute(mute, context.services.clock.now())}. Remaining problems are reported when the mute ends.`;
     return respond({ ok: true, verdict, ...(text === "" ? {} : { text }) });
   },
 });

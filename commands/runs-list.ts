@@ -19,7 +19,7 @@ export default command({
   changes: "nothing",
   input: z.object({
     cluster: ClusterName.optional(),
-    since: SinceText.optional().describe("list only changes, from this time on: yesterday, monday 9:00, 7d"),
+    since: SinceText.optional().describe("list only the changes since this time: yesterday, monday 9:00, 7d"),
   }),
   run: async (context, { cluster = null, since }) =>
     respond(await (since === undefined ? listLatest(context, cluster) : listChanges(context, cluster, since))),

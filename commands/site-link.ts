@@ -8,7 +8,7 @@ import { SiteName } from "#core/settings/hosted-site.ts";
 
 export default command({
   name: "site link",
-  summary: "Show the private link into a site that is closed until it is installed",
+  summary: "Show the private link to a site that is closed to visitors until it is installed",
   access: "operator",
   changes: "nothing",
   hasSecrets: true,
@@ -18,14 +18,14 @@ export default command({
     if (!isClosed(cluster.blueprint, site))
       return respond({
         ok: true,
-        verdict: `${site.name} is open, so it has no private link.`,
+        verdict: `${site.name} is open to visitors, so it has no private link.`,
         data: { isClosed: false },
       });
 
     const privateLink = await formatPrivateLink(services, wanted.cluster, site);
     return respond({
       ok: true,
-      verdict: `Only this link leads into ${site.name}. Whoever has it can install the site.`,
+      verdict: `${site.name} can only be reached through this link. Anybody who has the link can install the site.`,
       text: privateLink,
       next: [offerOpening(wanted.cluster, site.name)],
       data: { isClosed: true, privateLink },

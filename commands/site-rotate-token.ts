@@ -6,7 +6,7 @@ import { SiteName } from "#core/settings/hosted-site.ts";
 
 export default command({
   name: "site rotate-token",
-  summary: "Replace the token with which CI deploys a site, for example after a leak",
+  summary: "Replace the token that CI uses to deploy a site, for example after a leak",
   access: "operator",
   changes: "cluster",
   hasSecrets: true,
@@ -16,7 +16,7 @@ export default command({
     await services.vault.deployTokens.replace(cluster, site);
     return respond({
       ok: true,
-      verdict: `${site} has a new deploy token, and the former one no longer works.`,
+      verdict: `${site} has a new deploy token, and the old one no longer works.`,
       text: `The page of ${site} in the web console shows the new token. Store it in your CI as NONET_DEPLOY_TOKEN.`,
     });
   },

@@ -4,7 +4,7 @@ import { formatRelease } from "#core/command/release.ts";
 
 export default command({
   name: "version",
-  summary: "Show the version and the commit of the bot that runs",
+  summary: "Show the version and commit of the running bot",
   access: "viewer",
   changes: "nothing",
   input: z.object({}),

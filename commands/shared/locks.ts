@@ -50,11 +50,13 @@ export async function lockChanges(
   const verdict = [
     `${cluster === null ? "All clusters are" : `${cluster} is`} locked: new changes are queued until ${unlockCommand(cluster)}.`,
     ...(soundsLimited.test(reason)
-      ? [`The lock has no end: “${reason}” is only its reason. To end it, type ${unlockCommand(cluster)} at that time.`]
+      ? [
+          `The lock does not expire: “${reason}” is only its reason. To remove it, type ${unlockCommand(cluster)} at that time.`,
+        ]
       : []),
     ...(booked.length === 0
       ? []
-      : [`${pluralize(booked.length, "booked run")} will fail, unless the lock is lifted in time.`]),
+      : [`${pluralize(booked.length, "scheduled run")} will fail, unless the lock is lifted in time.`]),
     ...running.map(
       (run) => `${commandLineOf(run)} by ${run.actor} continues; /runs cancel ${shortId(run.id)} stops it.`,
     ),
@@ -79,7 +81,7 @@ async function describeDelayedReturns(services: Services, cluster: string | null
   const names = cluster === null ? await services.clusters.list() : [cluster];
   const lines = names.map(async (name) =>
     (await listBookedReturns(services, name)).map(
-      (booked) => `Waits while ${name} is locked: ${plainText(describeReturn(booked))}.`,
+      (booked) => `Delayed while ${name} is locked: ${plainText(describeReturn(booked))}.`,
     ),
   );
   return (await Promise.all(lines)).flat();
@@ -109,6 +111,6 @@ export async function unlockChanges(
   const why = reason === undefined ? "" : ` ${context.actor} unlocked it: ${reason}`;
   return respond({
     ok: true,
-    verdict: compose`Unlocked; queued changes start now. Before: ${describeLock(removed)}.${why}`,
+    verdict: compose`Unlocked; queued changes start now. Previously: ${describeLock(removed)}.${why}`,
   });
 }

@@ -34,7 +34,7 @@ export async function issueAgentToken(
 ): Promise<AgentAccess> {
   const agents = authorizer.agents();
   const agent = agents.find((each) => each.name === name);
-  const state = "No token was made.";
+  const state = "No token was created.";
   if (agent === undefined) {
     const meant = suggestName(
       name,
@@ -50,7 +50,8 @@ export async function issueAgentToken(
   }
   const url = webUrl?.() ?? null;
   if (url === null) {
-    const message = "Agents connect to the address of the web console, which this bot was started without.";
+    const message =
+      "Agents connect to the address of the web console, but this bot was started without the web console.";
     throw new OpsError({ code: "no_web_console", message, state, hint: "Restart the bot." });
   }
   return { name, person: agent.person, url: `${url}${agentPath}`, token: await engine.agentTokens.issue(agent) };
@@ -101,7 +102,7 @@ export function refuseAgent({ via }: Caller, what: string): void {
 const peopleOnlyError = (what: string): OpsError =>
   new OpsError({
     code: "forbidden",
-    message: `${what} is not for agents.`,
+    message: `${what} is not available to agents.`,
     state: "Nothing was done.",
     hint: "Ask a person.",
   });

@@ -147,7 +147,7 @@ async function showPlan(context: BotApiContext, run: RunView, { caller }: ApiReq
   if (!includesVisibility(context.authorizer.visibilityOf(caller, run), "plan")) {
     throw new OpsError({
       code: "forbidden",
-      message: `The plan of ${commandLineOf(run)} is only for people who may use that command or approve the plan.`,
+      message: `The plan of ${commandLineOf(run)} is shown only to people who may run that command or approve the plan.`,
       state: "Nothing was done.",
       hint: `Ask ${run.actor}.`,
     });
@@ -163,7 +163,7 @@ async function showPlan(context: BotApiContext, run: RunView, { caller }: ApiReq
 const describeClosed = ({ title, acknowledgedBy, resolvedAt }: Notice): string =>
   acknowledgedBy === null || resolvedAt !== null
     ? `This notice is already closed: ${title}.`
-    : `${acknowledgedBy} has already taken this: ${title}.`;
+    : `${acknowledgedBy} has already acknowledged this: ${title}.`;
 
 const wrongMessageError = (): OpsError => staleButtonError("This button does not belong to the message it is under.");
 

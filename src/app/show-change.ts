@@ -57,7 +57,7 @@ export async function announceChange({ engine }: BotApiContext, announcement: An
   await engine.announce(announcement).catch((cause: unknown) => {
     throw new OpsError({
       code: "not_announced",
-      message: `Nonet could not tell the channel of this change. ${toFailure(cause).message}`,
+      message: `Nonet could not announce this change in the channel. ${toFailure(cause).message}`,
       state: `The change was made: ${announcement.text}`,
       hint: "Tell your team yourself.",
       cause,

@@ -127,9 +127,9 @@ async function findStartTime(
   if (findChangeScope(command, input) === "nothing") {
     throw new OpsError({
       code: "nothing_to_schedule",
-      message: "This command only reads, so there is nothing to approve for later.",
+      message: "This command is read-only, so it cannot be scheduled.",
       state: "Nothing was started.",
-      hint: "Without a time, it runs now.",
+      hint: "Leave out the time to run the command now.",
     });
   }
   return readStartTime(context, time, actor, command.playbook?.cluster(input) ?? null);

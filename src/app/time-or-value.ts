@@ -160,7 +160,7 @@ async function askPlaybook({ context, caller, command }: Line, whole: Reading, t
   const signal = AbortSignal.timeout(lookUpMs);
   const lookUp = { services: context.services, signal, shutdownSignal: signal, report: () => undefined };
   return playbook.isOptionValue(lookUp, whole.input).catch((cause: unknown) => {
-    throw signal.aborted ? new OpsError({ code: "deadline", message: "No answer came in time.", cause }) : cause;
+    throw signal.aborted ? new OpsError({ code: "deadline", message: "The lookup timed out.", cause }) : cause;
   });
 }
 

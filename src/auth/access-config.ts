@@ -20,7 +20,10 @@ const Channel = z
       .optional(),
     clusters: z
       .array(ClusterName)
-      .meta({ description: "Only commands about these clusters are allowed there.", examples: [["prod", "staging"]] })
+      .meta({
+        description: "Only commands for these clusters are allowed in the channel.",
+        examples: [["prod", "staging"]],
+      })
       .optional(),
   })
   .refine(({ slack, discord }) => (slack ?? discord) !== undefined, "a channel needs an id: slack or discord");

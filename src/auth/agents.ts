@@ -6,7 +6,7 @@ import { Grant, Name, requireUnique, type Principal } from "./principals.ts";
 const Agent = z.strictObject({
   name: Name.meta({ description: "The agent's name on cards and in the audit log.", examples: ["assistant"] }),
   person: Name.meta({
-    description: "For whom it acts. It never has more rights than this person.",
+    description: "The person that the agent acts for. It never has more rights than this person.",
     examples: ["alice"],
   }),
   roles: z
@@ -17,7 +17,7 @@ const Agent = z.strictObject({
       examples: [["viewer", "operator on staging"]],
     }),
   channel: Name.meta({
-    description: "The channel that shows its proposals, and whose limits it has.",
+    description: "The channel that shows the agent's proposals. The channel's limits also apply to the agent.",
     examples: ["ops"],
   }),
 });

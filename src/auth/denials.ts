@@ -78,9 +78,9 @@ function reason(
     case "unnamed":
       return `needs a named person, and the account ${name} may be shared`;
     case "agent":
-      return `is not for agents, because ${agentRefusals[denial.why]}`;
+      return `is not available to agents, because ${agentRefusals[denial.why]}`;
     case "program":
-      return `is not allowed for ${name} with a program, which also needs the right to /${programRight} for that site`;
+      return `is not allowed for ${name} with a program, because that also requires permission to run /${programRight} for the site`;
     case "role": {
       if (denial.near.length > 0) return `is not allowed for ${name}: ${denial.near.map(describeNearMiss).join("; ")}`;
       const needed = joinWithOr(rolesWith(accessConfig.roles, (rule) => ruleApplies(rule, action)));
@@ -91,7 +91,7 @@ function reason(
 }
 
 const agentRefusals: Readonly<Record<AgentRefusal | "decides", string>> = {
-  decides: "only people decide",
+  decides: "only people may make this decision",
   "has secrets": "a secret or a sign-in is involved",
   "runs any code": "a program can read all of a site's data; only the site's declared commands can be proposed",
   "needs no approval": "it can act without an approval",
@@ -103,9 +103,9 @@ const describeNearMiss = ({ role, only }: NearMiss): string => `${role} can do i
 function hintFor({ kind }: DenialReason, names: readonly string[]): string {
   if (kind === "external") return "Use a channel of your own team.";
   if (kind === "unbound") return "The team's channels are listed in nonet.yaml.";
-  if (kind === "elsewhere") return "Use a channel of that cluster.";
+  if (kind === "elsewhere") return "Use a channel that is meant for that cluster.";
   if (kind === "unnamed")
-    return `Ask ${joinWithOr(names)}, or log in to the machine under your own account, which is your “console” in nonet.yaml, and use sudo.`;
+    return `Ask ${joinWithOr(names)}, or log in to the machine with your own account (your “console” login in nonet.yaml) and use sudo.`;
   return names.length === 0 ? "Roles are assigned in nonet.yaml." : `Ask ${joinWithOr(names)}.`;
 }
 

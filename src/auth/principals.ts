@@ -51,7 +51,7 @@ const Principal = z
       .optional(),
     timezone: Timezone.meta({
       description:
-        "In which the times count that this person types; by default that of `nights`, or else of the bot's machine.",
+        "Time zone of the times that this person types. Default: the zone of `nights`, or else that of the bot's machine.",
       examples: ["Europe/Berlin"],
     }).optional(),
     totp: z

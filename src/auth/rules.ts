@@ -30,7 +30,7 @@ const Rule = z
     approve: z
       .array(z.enum(["reversible", "outage", "dataloss"]))
       .default([])
-      .describe("Risks of the plans that may be approved."),
+      .describe("Risk levels of the plans that this role may approve."),
     clusters: z.array(ClusterName).describe("Only on these clusters.").optional(),
     channels: z.array(Name).describe("Only in these channels.").optional(),
     where: z
@@ -41,7 +41,7 @@ const Rule = z
   .refine(({ allow, approve }) => allow.length + approve.length > 0, "a rule needs allow or approve")
   .refine(
     ({ approve, where }) => approve.length === 0 || where === undefined,
-    "where limits commands, not approvals: write two rules",
+    "“where” limits commands, not approvals: write two rules",
   );
 
 /** Custom roles, by name. */

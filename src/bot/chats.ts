@@ -133,8 +133,8 @@ export function sharedChannelNotice(config: Config, channelRef: ChannelRef): Not
     key: `shared:${channelRef}`,
     severity: "warning",
     cluster: null,
-    title: `People of another organisation can read #${name}`,
-    text: `Somebody shared the channel in Slack. Nonet shows no details there any more: choose another channel in nonet.yaml, or end the sharing.`,
+    title: `People from another organisation can read #${name}`,
+    text: `Somebody shared the channel in Slack. Nonet no longer shows details there. Choose another channel in nonet.yaml, or stop sharing this one.`,
   };
 }
 

@@ -20,8 +20,8 @@ const createStopNotice = (cluster: string): NoticeInput => ({
   ignoresQuietHours: true,
   title: `${cluster} is no longer watched`,
   text:
-    "Nonet was stopped. The cluster fails over without it, but there are no alerts, commands, buttons or renewals of certificates. " +
-    "On its machine, run systemctl start nonet, or nonet start if it is no service.",
+    "Nonet was stopped. The cluster still fails over by itself, but alerts, commands, buttons and certificate renewals do not work. " +
+    "On Nonet's machine, run systemctl start nonet, or nonet start if it is not installed as a service.",
   facts: writeCardParts({ visitors: "Visitors do not notice this.", "all-clear": "Nonet runs again" }),
 });
 

@@ -43,7 +43,9 @@ export async function serveWeb(settings: WebSettings, parts: WebParts): Promise<
     if (!isLoopback(settings.host)) {
       const way =
         "Run the proxy on this machine and remove web.host from nonet.yaml, or keep others out of that network.";
-      log.warn(`Plain HTTP is taken from other machines: what the proxy in front sends crosses the network. ${way}`);
+      log.warn(
+        `The web console accepts plain HTTP from other machines, so traffic from the proxy crosses the network unencrypted. ${way}`,
+      );
     }
     // First the open event streams, so that pages reconnect instead of showing an error.
     return { url, close: () => closeStreams().then(listener.close) };

@@ -32,7 +32,7 @@ const Quiet = z
 /** Who is called next. */
 const Then = z.strictObject({
   after: Duration.meta({
-    description: "How long the people in `mention` have to acknowledge it.",
+    description: "How long the people in `mention` have to acknowledge a critical notice.",
     examples: ["10m"],
   }),
   mention: z
@@ -86,7 +86,7 @@ export const NotifyConfig = {
   notify: z
     .array(Notify)
     .describe(
-      "Which channels get which [notices](bot/notifications.md#notices). A channel may have several entries. Left out, each of `channels` gets the alerts of its clusters; `[]` sends nothing.",
+      "Which channels get which [notices](bot/notifications.md#notices). A channel may have several entries. If omitted, each channel in `channels` gets the alerts of its clusters; `[]` sends nothing.",
     ),
 };
 

@@ -25,7 +25,7 @@ export function peopleChecks(
     throw new OpsError({
       code: "person_gone",
       message: `${joinWithAnd(gone)} no longer ${gone.length === 1 ? "has" : "have"} full access to the team in ${chat}.`,
-      hint: "Remove the account or the person from nonet.yaml: others may wait for an approval that cannot come.",
+      hint: "Remove the account or the person from nonet.yaml. Otherwise, others may wait for an approval that will never come.",
     });
   };
   return people.length === 0 ? [] : [{ what: `${chat} people`, run }];

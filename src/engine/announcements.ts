@@ -27,7 +27,7 @@ export function storeAnnouncement(journal: Journal, announcement: Announcement, 
     if (notice === undefined) return;
     const reply = {
       name: "overruled",
-      text: `${notice.title}, which overrules what you allowed.`,
+      text: `${notice.title}, which overrides the permission that you gave.`,
       mentions: overruled,
     };
     for (const channelRef of channelRefs) await storeReply(transaction, notice, channelRef, reply, at);

@@ -37,14 +37,14 @@ export async function settleCopy(
       const failure = toFailure(
         new OpsError({
           code: "bot_restored",
-          message: compose`The bot was restored from a copy of ${asDateTime(Date.parse(madeAt))}, when this run was still unfinished.`,
-          state: "What it did after that is unknown.",
+          message: compose`The bot was restored from a copy made on ${asDateTime(Date.parse(madeAt))}, when this run was still unfinished.`,
+          state: "It is unknown what the run did after that time.",
         }),
       );
       await finishRun(transaction, String(id), { outcome: "failed", result: null, failure }, undefined, now);
     }
     await sql.run("update runs set turn = turn + ? where turn = (select max(turn) from runs)", [skippedEpochs]);
-    const reason = `restored from a copy of ${formatDateTime(Date.parse(madeAt))}; unfreeze it once the old bot is permanently stopped`;
+    const reason = `restored from a copy made on ${formatDateTime(Date.parse(madeAt))}; unfreeze it once the old bot is permanently stopped`;
     await sql.run(
       `insert into lines (line, actor, reason, at) values (?, ?, ?, ?)
        on conflict (line) do update set actor = excluded.actor, reason = excluded.reason, at = excluded.at`,

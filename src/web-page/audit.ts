@@ -89,7 +89,7 @@ const onChange =
 
 function filtersView({ actor, cluster, kind }: AuditRows["choices"]): TemplateResult {
   const events = [
-    ["", "All but finished steps"],
+    ["", "All except finished steps"],
     [withSteps, "All events"],
   ] as const;
   return html`<form class="filters" aria-label="Filters" @submit=${onSubmit(refresh)}>

@@ -26,7 +26,7 @@ function linkView(link: ConnectionState): TemplateResult {
   const texts = {
     connecting: "connecting …",
     live: "live",
-    lost: link.kind === "lost" ? `reconnecting; the page shows the state of ${formatClockTime(link.since)}` : "",
+    lost: link.kind === "lost" ? `reconnecting; the page shows the state as of ${formatClockTime(link.since)}` : "",
     "signed-out": "signed out",
   };
   return html`<span class="link ${link.kind}" role="status">${texts[link.kind]}</span>`;

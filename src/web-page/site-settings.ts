@@ -40,12 +40,12 @@ function changeSettings(form: Form, ref: SiteRef, change: SiteChange): Promise<b
 /** What the releases of a site are given. */
 export function settingsView(view: SiteView, ref: SiteRef): TemplateResult {
   return html`<h2>Settings</h2>
-    ${view.settingsFile === null ? editorView(view, ref) : html`<p>They come from <code>${view.settingsFile}</code>, which lies beside <code>nonet.yaml</code>.</p>`}`;
+    ${view.settingsFile === null ? editorView(view, ref) : html`<p>The settings come from <code>${view.settingsFile}</code>, next to <code>nonet.yaml</code>.</p>`}`;
 }
 
 const settingsField: Field = {
   name: "set",
-  label: html`New or changed settings, one <code>NAME=value</code> in each line`,
+  label: html`New or changed settings, one <code>NAME=value</code> per line`,
   rows: 4,
 };
 
@@ -56,8 +56,8 @@ function editorView({ settings }: SiteView, ref: SiteRef): TemplateResult {
   };
   return html`
     <p>
-      Each release gets them as its file <code>.env</code>; <code>COMPOSER_AUTH</code> and <code>NPM_TOKEN</code> reach
-      only the build. What was saved is never shown again.
+      Each release gets the settings as its <code>.env</code> file; <code>COMPOSER_AUTH</code> and
+      <code>NPM_TOKEN</code> reach only the build. Saved values are never shown again.
     </p>
     ${
       settings.length === 0

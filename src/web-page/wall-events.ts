@@ -52,7 +52,7 @@ function toRunEvent({ card, actor, done }: RunSummary): WallEvent {
       state,
       isQuestion: true,
       title,
-      note: `Waiting for approval, by ${actor}`,
+      note: `Waiting for approval, requested by ${actor}`,
       details: toParagraphs(question.text),
     };
   const elapsed = startedAt === null ? "" : `, ${formatElapsed(now() - startedAt)}`;

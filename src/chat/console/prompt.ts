@@ -175,7 +175,7 @@ export function describeLeftRun(card: PlainCard | undefined): string {
   const run = card?.facts.find(([name]) => name === "run")?.[1];
   if (run === undefined) return "You left this command.";
   const id = shortId(run);
-  return `${card?.question ? "The plan stays open" : "The run goes on"}: /runs show ${id} returns to it, /runs cancel ${id} ends it.`;
+  return `${card?.question ? "The plan stays open" : "The run continues"}: /runs show ${id} returns to it, /runs cancel ${id} cancels it.`;
 }
 
 /** Returns the typed answer, or `null` when the question was answered elsewhere or left. */

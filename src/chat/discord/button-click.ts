@@ -75,7 +75,7 @@ async function showResult(
   if (result?.kind !== "answer") return;
   const message = resultMessage(result.card, context.now());
   if (result.shared && ((await postChange(context, incoming, message)) || isLate)) return;
-  if (isLate) await replyLate(context, incoming, "Its answer is private; please press the button again.");
+  if (isLate) await replyLate(context, incoming, "The answer is private; please press the button again.");
   else await followUp(incoming.interaction, message);
 }
 

@@ -102,7 +102,7 @@ async function showResult(
   const { now } = context;
   const { interaction, caller } = incoming;
   if (result.kind === "answer" && !result.shared) {
-    if (isLate) return replyLate(context, incoming, "Its answer is private; please run the command again.");
+    if (isLate) return replyLate(context, incoming, "The answer is private; please run the command again.");
     return editReply(interaction, resultMessage(result.card, now()));
   }
   if (result.kind === "answer") {
@@ -115,7 +115,7 @@ async function showResult(
     return editReply(interaction, await knownRunMessage(context, caller.channel, result.runId, result.known));
   // The output is a follow-up, which would otherwise replace the deferred answer that is deleted below.
   if (result.kind === "run" && result.hasProgramOutput === true && canPost)
-    return editReply(interaction, infoMessage("Only you will get the output, when the program has ended."));
+    return editReply(interaction, infoMessage("When the program has finished, its output is shown only to you."));
   if (result.kind === "answer" || canPost) return deleteReply(interaction);
   const where = `Use /runs details ${shortId(result.runId)}, or let the bot see this channel and send messages in it.`;
   await editReply(interaction, infoMessage(`The run has no card here, because the bot cannot post. ${where}`));

@@ -33,7 +33,7 @@ export function describeRun(run: RunView): Result {
     verdict:
       question === null
         ? verdict || `Under way: ${step?.title ?? "it has just begun"}.`
-        : compose`People are asked in the channel: ${question.text}`,
+        : compose`Waiting for people to answer in the channel: ${question.text}`,
     ...(plan !== null && { diff: formatPlan(plan) }),
     data: { run: run.id, state: run.state, finished: false },
   };

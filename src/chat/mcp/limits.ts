@@ -29,12 +29,12 @@ export function createRequestLimits(monotonic: () => number): RequestLimits {
     },
     async run(agent, call) {
       if ((underWay.get(agent) ?? 0) >= callsAtOnce) {
-        const message = `${agent} has ${callsAtOnce} calls under way. An agent can have no more.`;
+        const message = `${agent} has ${callsAtOnce} calls in progress, which is the limit for an agent.`;
         throw new OpsError({
           code: "agent_limit",
           message,
           state: "Nothing was started.",
-          hint: "Call again when one has ended.",
+          hint: "Try again when one of them has finished.",
         });
       }
       addCalls(agent, 1);

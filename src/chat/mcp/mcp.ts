@@ -63,7 +63,7 @@ export async function openMcp({ api, scrub, url, version, monotonic, log }: McpO
       return refuse(
         context,
         401,
-        "The token is missing or not valid. An admin makes one with /access token NAME, at the bot's console.",
+        "The token is missing or not valid. An admin can create one with /access token NAME, at the bot's console.",
       );
     }
     context.set("caller", caller);
@@ -72,7 +72,7 @@ export async function openMcp({ api, scrub, url, version, monotonic, log }: McpO
   app.use(
     bodyLimit({
       maxSize: maxRequestBytes,
-      onError: (context) => refuse(context, 413, `A request can have ${maxRequestBytes} bytes.`),
+      onError: (context) => refuse(context, 413, `A request can have at most ${maxRequestBytes} bytes.`),
     }),
   );
   app.all("*", async (context) => {

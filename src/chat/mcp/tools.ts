@@ -74,8 +74,8 @@ export function addTools(server: McpServer, context: ToolContext): void {
     {
       description:
         "Asks people for a change. Nonet computes its plan, and posts it in the team's channel with your reason. Nothing changes until a " +
-        'person approves it there. Returns the plan, and the "run" to follow. Propose only what your findings call for: each proposal calls ' +
-        "people, and you cannot take it back.",
+        'person approves it there. Returns the plan, and the "run" to follow. Propose only what your findings call for: each proposal notifies ' +
+        "people, and you cannot withdraw it.",
       inputSchema: z.object({
         command: CommandLine,
         reason: z
@@ -96,7 +96,12 @@ export function addTools(server: McpServer, context: ToolContext): void {
         "running; people may take many minutes.",
       inputSchema: z.object({
         run: z.string().describe('The whole "run" of an earlier answer'),
-        seconds: z.int().min(0).max(maxWaitSeconds).default(maxWaitSeconds).describe("How long to wait; 0 only looks"),
+        seconds: z
+          .int()
+          .min(0)
+          .max(maxWaitSeconds)
+          .default(maxWaitSeconds)
+          .describe("How long to wait; 0 returns the current state immediately"),
       }),
       annotations: reads,
     },

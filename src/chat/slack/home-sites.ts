@@ -113,7 +113,9 @@ function menuBlocks(all: readonly ListedSite[], shown: number, nameSite: (site: 
   const rest = all.length - entries.length;
   const notes = [
     `${shown} of ${all.length} sites are shown. Choose a site to move it to the top.`,
-    rest === 0 ? "" : `The menu lacks ${pluralize(rest, "site")}; type their commands, such as /site status.`,
+    rest === 0
+      ? ""
+      : `The menu has no room for ${pluralize(rest, "site")}; type a command instead, such as /site status.`,
   ];
   return [...contextBlocks(notes), menu];
 }

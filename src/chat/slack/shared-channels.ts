@@ -4,7 +4,7 @@ import { toDeliveryError } from "./errors.ts";
 import type { People } from "./people.ts";
 
 /** What a channel shows that people of other organisations read: that something happens, and nothing about it. */
-const hidden = "People of another organisation can read this channel, so Nonet shows nothing more here.";
+const hidden = "People from another organisation can read this channel, so Nonet shows nothing more here.";
 const elsewhere = "An answer is needed: see your other channels, or the console.";
 
 function hideContent({ state, question, startedAt, endedAt }: Card): Card {

@@ -41,7 +41,7 @@ export function openOneTimeCodes(vault: OpenVault, now: () => number): CodeCheck
         throw new OpsError({
           code: "enrolled",
           message: "You are already enrolled for one-time codes; their secret is shown only once.",
-          hint: "An admin can remove it with /totp forget; then enroll again.",
+          hint: "An admin can remove the secret with /totp forget; then enroll again.",
         });
       }
       return totp(actor, secret.reveal()).toString();

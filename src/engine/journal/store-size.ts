@@ -40,7 +40,7 @@ async function warnAboutRoom(journal: Journal, text: string, isShort: boolean): 
           severity: "warning",
           cluster: null,
           title: "The disk of Nonet's store is nearly full",
-          text: `${text} Backups and upgrades need space for a copy. Once the disk is full, commands that make changes cannot run.`,
+          text: `${text} Backups and upgrades need space for a copy of the store. Once the disk is full, commands that make changes cannot run.`,
         })
       : transaction.resolveNotice(key),
   );

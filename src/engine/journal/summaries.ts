@@ -33,7 +33,7 @@ export async function summarizeOldChecks(store: Store, before: string): Promise<
 
 /** What is left of the end of a run. */
 function summarize({ result, ...end }: End): End {
-  const note = "Its details were deleted after 90 days; the audit log has who started it and how it ended.";
+  const note = "Its details were deleted after 90 days; the audit log still shows who started it and how it ended.";
   return { ...end, result: result && { ok: result.ok, verdict: compose`${result.verdict} ${note}` } };
 }
 

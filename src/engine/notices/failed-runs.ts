@@ -67,7 +67,7 @@ export function closeEarlierAttempts(
   const attempts =
     "select id from runs where cluster = ? and outcome is not null and created_at >= ? and playbook = ? and input = ?";
   const values = [cluster, new Date(at - dayMs).toISOString(), playbook, input];
-  return closeCards(sql, compose`This is over: the same command succeeded at ${asTime(at)}.`, at, attempts, values);
+  return closeCards(sql, compose`Resolved: the same command succeeded at ${asTime(at)}.`, at, attempts, values);
 }
 
 /** Takes the buttons from failed runs that a healthy cluster has made pointless, and resolves their notices. */
@@ -78,7 +78,7 @@ export async function closeFailedRuns(sql: Sql, cluster: string, recoveredAt: nu
     // With that code, all steps were completed, and only the last look at the sites has failed.
     const isFinished = view.risk === "read" || view.failure?.code === "visitors_fail";
     if (!isFinished && !healingCommands.test(commandLineOf(view))) continue;
-    await closeCards(sql, compose`This is over: at ${asTime(at)}, all roles of ${cluster} worked again.`, at, "?", [
+    await closeCards(sql, compose`Resolved: at ${asTime(at)}, all roles of ${cluster} were working again.`, at, "?", [
       id,
     ]);
     for (const { key } of await listFailedNotices(sql, id)) await resolveNotice(sql, key, at);

@@ -29,7 +29,7 @@ export async function checkAgentLimits(sql: Sql, { agent, risk }: RunOrigin, at:
   if (Number(busy?.["runs"]) < placesOfAgents) return;
   throw new OpsError({
     code: "agent_limit",
-    message: `All agents together have ${placesOfAgents} commands under way, and can have no more.`,
+    message: `All agents together have ${placesOfAgents} commands in progress, which is the limit.`,
     state: "Nothing was started.",
     hint: "Try again in a few seconds.",
   });
@@ -47,7 +47,10 @@ async function checkOwnLimits(sql: Sql, agent: RunAgent, risk: RunOrigin["risk"]
 
   if (risk === "read") {
     if ((await count("outcome is null and risk = 'read'")) < unfinishedReads) return;
-    throw limitError(`${agent.name} has ${unfinishedReads} reading commands under way.`, "Wait until one has ended.");
+    throw limitError(
+      `${agent.name} has ${unfinishedReads} read-only commands in progress.`,
+      "Wait until one of them has finished.",
+    );
   }
   if ((await count(`outcome is null and risk <> 'read' and ${ofAgentAlone}`)) >= openProposals) {
     throw limitError(`${agent.name} has ${openProposals} open proposals.`, "Wait until people have decided on one.");
@@ -56,7 +59,7 @@ async function checkOwnLimits(sql: Sql, agent: RunAgent, risk: RunOrigin["risk"]
   if ((await count("risk <> 'read' and created_at > ?", hourAgo)) >= proposalsPerHour) {
     throw limitError(
       `${agent.name} has made ${proposalsPerHour} proposals within an hour.`,
-      "Ask a person to give the command.",
+      "Ask a person to run the command.",
     );
   }
 }
@@ -64,7 +67,7 @@ async function checkOwnLimits(sql: Sql, agent: RunAgent, risk: RunOrigin["risk"]
 const limitError = (message: string, hint: string): OpsError =>
   new OpsError({
     code: "agent_limit",
-    message: `${message} An agent can have no more.`,
+    message: `${message} That is the limit for an agent.`,
     state: "Nothing was started.",
     hint,
   });

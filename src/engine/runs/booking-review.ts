@@ -55,7 +55,7 @@ export class BookingReview {
     try {
       const ended = "select id from runs where cluster = ? and outdated = 1 and outcome is not null";
       for (const { id } of await this.#options.state.store.all(ended, [cluster]))
-        await this.#clear(String(id), "This booking has ended or was replaced.");
+        await this.#clear(String(id), "This scheduled run has ended or was replaced.");
       for (const booking of await this.#listBookings(cluster)) await this.#reviewIfDue(cluster, booking, signal);
     } finally {
       this.#busyClusters.delete(cluster);
@@ -84,7 +84,8 @@ export class BookingReview {
 
     const obstacle = await this.#findObstacle(booking, signal);
     if (signal.aborted || (await this.#countChanges(cluster)) !== changes) return;
-    if (obstacle === null) await this.#clear(booking.id, "Its plan is the approved one again, so it stays booked.");
+    if (obstacle === null)
+      await this.#clear(booking.id, "The plan matches the approved plan again, so the run stays scheduled.");
     else if (obstacle !== last?.obstacle) {
       const notice = createNotice(booking, obstacle, await runs.awaitsBuild(cluster));
       await journal.transaction(async (transaction) => {
@@ -112,7 +113,7 @@ export class BookingReview {
     const { services, playbooks } = this.#options;
     const playbook = playbooks.find((one) => one.name === name);
     const given = playbook?.input.safeParse(input).data;
-    if (playbook?.plan === undefined || given === undefined) return "This version does not have that command.";
+    if (playbook?.plan === undefined || given === undefined) return "This version of Nonet does not have that command.";
     const context = { services, signal, shutdownSignal: signal, report: () => undefined };
     try {
       const again = { ...context, isAgain: true, scheduledPlan: plan, startTime };
@@ -138,15 +139,15 @@ function createNotice(booking: Booking, obstacle: string, awaitsBuild: boolean):
   const { id, cluster, actor, startTime, playbook } = booking;
   const mayBuildHelp = awaitsBuild && playbook !== "build";
   const advice = mayBuildHelp
-    ? "Build first, which applies the update and may settle this. Otherwise book it again."
-    : "Book it again to approve today's plan for the same time.";
+    ? "Build the cluster first, which applies the update and may resolve this. Otherwise, schedule the run again."
+    : "Schedule the run again to approve the current plan for the same start time.";
   return {
     topic: "watch",
     key: nameNotice(id),
     severity: "warning",
     cluster,
     title: `${formatFullCommand(booking)} would not start`,
-    text: compose`${actor} booked it for ${asStartTime(startTime)}, before Nonet was updated. ${obstacle} ${advice}`,
+    text: compose`${actor} scheduled it for ${asStartTime(startTime)}, before Nonet was updated. ${obstacle} ${advice}`,
     next: [
       ...(mayBuildHelp ? [{ command: `/cluster build ${cluster}`, label: "Build" }] : []),
       { command: `/runs retry ${shortId(id)}`, label: "Book it again" },

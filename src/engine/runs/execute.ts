@@ -111,7 +111,7 @@ async function runGuarded(
     const failure = toFailure(error);
     // Optional buttons undo the run, which people may want most of all now.
     const next = [...(failure.next ?? []), ...(result.next ?? []).filter(({ isOptional }) => isOptional === true)];
-    const state = "All steps were completed, and their changes stay.";
+    const state = "All steps were completed, and their changes remain in place.";
     throw new OpsError({ ...failure, state, ...(next.length > 0 && { next }) });
   }
   return result;
@@ -120,7 +120,7 @@ async function runGuarded(
 function checkPlaybook({ record, playbook }: Execution): { playbook: Playbook; input: object } {
   if (playbook === undefined) throw changedError(record, `had version ${record.version}`);
   const input = playbook.input.safeParse(record.input);
-  if (!input.success) throw changedError(record, "takes other input now");
+  if (!input.success) throw changedError(record, "now takes different input");
   return { playbook: forInput(playbook, input.data), input: input.data };
 }
 
@@ -158,12 +158,12 @@ async function approvePlan(
   const input = settleInput(playbook, given, plan);
   const { startTime } = record;
   if (startTime !== undefined && (plan.risk === "read" || isEmptyPlan(plan))) {
-    const message = compose`There is nothing to approve for later. ${plan.summary}`;
+    const message = compose`There is nothing to schedule. ${plan.summary}`;
     throw new OpsError({
       code: "nothing_to_schedule",
       message,
       state: nothingChanged,
-      hint: "Without a time, it runs now.",
+      hint: "Leave out the time to run the command now.",
     });
   }
   let reason: string | null = null;

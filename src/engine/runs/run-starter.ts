@@ -108,6 +108,6 @@ function noSuchPlaybook(name: string): OpsError {
     code: "no_such_playbook",
     message: `This version of Nonet has no playbook ${name}.`,
     state: "Nothing was started.",
-    hint: "Type the command that does this today; the help lists all.",
+    hint: "Type the command that now does this; the help lists all commands.",
   });
 }

@@ -20,7 +20,7 @@ const freshMs = 2 * minuteMs;
 export const notStartedError = (startTime: StartTime, why: Text, output?: string): OpsError =>
   new OpsError({
     code: "not_started",
-    message: endSentence(compose`It was approved for ${asStartTime(startTime)}, and did not run: ${why}`),
+    message: endSentence(compose`This run was approved for ${asStartTime(startTime)}, but did not start: ${why}`),
     state: "Nothing was changed.",
     hint: "Run the command again if it is still needed.",
     ...(output && { output }),
@@ -33,17 +33,17 @@ export function checkScheduledStart(
   startTime: StartTime,
 ): Promise<void> {
   const { cluster } = plan;
-  return run.step({ name: "start time", title: "Check that it may start" }, async (context) => {
+  return run.step({ name: "start time", title: "Check that the scheduled run may start" }, async (context) => {
     const { clock, clusters } = context.services;
     const lateMs = clock.now() - startTime.at;
     if (lateMs > latestMs)
-      throw notStartedError(startTime, `Nonet was down or busy until ${formatDuration(lateMs)} after that`);
+      throw notStartedError(startTime, `Nonet was down or busy until ${formatDuration(lateMs)} after that time`);
     const problem =
       cluster === null ? null : await findProblem(context, cluster, plan, await runs.awaitsBuild(cluster));
     const lock = (await clusters.locks()).find((one) => one.cluster === null || one.cluster === cluster);
     const why = lock === undefined ? problem : describeLock(lock);
     if (why !== null) throw notStartedError(startTime, why);
-    return { sentence: "It is on time, and neither a lock nor a problem of the cluster stops it." };
+    return { sentence: "The run is on time, and no lock or cluster problem blocks it." };
   });
 }
 

@@ -54,7 +54,7 @@ export function createSiteTurns(
     if (await isAgentsAlone()) return;
     for (let holder = await tryToHold(); holder !== undefined; holder = await tryToHold()) {
       // The people of this site may have no right to know the other one.
-      report(`Waits until run ${shortId(String(holder["id"]))} has changed the configuration of the nodes.`);
+      report(`Waiting until run ${shortId(String(holder["id"]))} has changed the configuration of the nodes.`);
       // A shutdown does not wait for this.
       await inFlight.pause(delay(retryMs));
       signal.throwIfAborted();
@@ -72,7 +72,7 @@ export function createSiteTurns(
       if (!run.replay.knows(name) && (isReplaying() || (await run.guard(tryToHold)) === undefined)) return;
       await run.step({ name, title: "Wait for another site's change", ...options }, async (context) => {
         await holdInStep(context);
-        return { sentence: "No other run changes the configuration now." };
+        return { sentence: "No other run is changing the configuration." };
       });
     },
     release: async () => {

@@ -23,7 +23,7 @@ export function createOutageNotice(store: Pick<Store, "kind" | "name">, outage: 
   const sentences = [
     explain(store, error),
     "Until that is repaired, Nonet reports no faults, refuses commands, and pauses its runs. The clusters still fail over by themselves.",
-    ...(isShared ? ["If another instance of Nonet still reaches the store, that one takes over."] : []),
+    ...(isShared ? ["If another instance of Nonet can still reach the store, that instance takes over."] : []),
     `${advise(store, error)} Nonet then continues by itself, and says so here.`,
   ];
   return {
@@ -57,7 +57,7 @@ export function resolveOutageNotice(
   lastedMs: number,
   now: number,
 ): { readonly notice: Notice; readonly line: string } {
-  const outcome = "Monitoring and runs continue. Faults that are still there are reported now.";
+  const outcome = "Monitoring and runs continue. Any remaining faults are now reported.";
   const lasted = formatDuration(lastedMs);
   const facts: Notice["facts"] = [...writeCardParts({ "all-clear": allClear, outcome }), ["lasted", lasted]];
   return {
@@ -74,8 +74,8 @@ function explain({ name }: Pick<Store, "name">, error: unknown): string {
 function advise({ kind }: Pick<Store, "kind">, error: unknown): string {
   const machine = kind === "sqlite" ? "the machine that runs Nonet" : "the PostgreSQL server";
   if (error instanceof OpsError && error.code === "store_full")
-    return `Free some space on that disk of ${machine}, or enlarge it.`;
+    return `Free some space on the store's disk on ${machine}, or enlarge the disk.`;
   return kind === "sqlite"
     ? `Check the disk of ${machine}, and the output of “dmesg” there.`
-    : `Check that ${machine} runs, has free disk space, and accepts writes from Nonet.`;
+    : `Check that ${machine} is running, has free disk space, and accepts writes from Nonet.`;
 }
