@@ -35,7 +35,7 @@ export const backupSettle = playbook({
     const { alarms } = await readAlarms(context, cluster);
     if (alarms.length === 0) return { summary: `No changes: nothing is wrong in the buckets of ${cluster}.` };
 
-    const change = { field: "stand", have: String(alarms.length), want: "0" };
+    const change = { field: "open alarms", have: String(alarms.length), want: "0" };
     return {
       summary:
         "Clears these alarms. Backups that others deleted can be recovered for only 30 more days. The alarms: " +

@@ -7,7 +7,7 @@ import { playbook } from "#core/run/playbook.ts";
 import type { Services } from "#core/run/services.ts";
 import { LimitedDuration } from "#core/util/duration.ts";
 import { OpsError } from "#core/util/errors.ts";
-import { endSentence } from "#core/util/format.ts";
+import { endSentence, joinWithAnd } from "#core/util/format.ts";
 import { describeLength, startOrder } from "../firewall/steps/change-rules.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
@@ -74,7 +74,7 @@ export const nodeDrain = playbook({
       const repair = { command: `/repair firewall ${input.cluster}`, label: "Apply the declared rules" };
       return {
         ok: false,
-        verdict: `${verdict} ${lacking.join()} did not answer, and would still use the drained node.`,
+        verdict: `${verdict} ${joinWithAnd(lacking)} did not answer, and would still use the drained node.`,
         next: [repair, back],
       };
     };

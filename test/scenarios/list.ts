@@ -45,7 +45,7 @@ import { serviceUpdate } from "./standalone/service-update.ts";
 import { permits, simulatedNights } from "./standalone/simulated-nights.ts";
 
 const standalone: Section = {
-  title: "In a lab of their own",
+  title: "Standalone scenarios",
   scenarios: [
     firstDay,
     plainServer,

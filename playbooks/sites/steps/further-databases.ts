@@ -86,5 +86,5 @@ export function describeFurtherDumps(further: readonly string[], copy: string): 
   if (further.length === 0) return "";
   const dumps = joinFirst(further, (database) => `${formatName(database)} in ${nameFurtherDump(database, copy)}`);
   const rest = further.length > maxNamed ? ` in ${formatDumpPattern(copy)}` : "";
-  return `Additional databases are dumped next to ${copy}: ${dumps}${rest}. /site import does not load them; see “Further databases” in the manual.`;
+  return `Additional databases are dumped next to ${copy}: ${dumps}${rest}. /site import does not load them; see “Additional databases” in the manual.`;
 }

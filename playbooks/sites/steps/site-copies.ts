@@ -92,7 +92,7 @@ function splitPath(path: string): { readonly folder: string; readonly file: stri
 /** The copy itself, then a dump beside it for each further database. */
 function listCopyItems(site: CopiedSite, step: PackStep, further: readonly string[]): DesiredItem[] {
   const { folder, file } = splitPath(step.path);
-  const notes = further.length === 0 ? [] : [`further databases, beside this archive: ${formatDumpPattern(file)}`];
+  const notes = further.length === 0 ? [] : [`additional databases, next to this archive: ${formatDumpPattern(file)}`];
   const forOthers = step.forOthers && { ...step.forOthers, besides: [...step.forOthers.besides, ...notes] };
   const dumps = further.map((database) =>
     toCopyItem(site, { ...step, path: `${folder}/${nameFurtherDump(database, file)}` }, database),

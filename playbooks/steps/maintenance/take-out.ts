@@ -78,7 +78,7 @@ function leaveService(run: Run, cluster: Cluster, node: Node, leave: LeaveAssess
     if (isOwn) await resumeServices(context, cluster, node);
     const shouldServe = leave.isOut !== true && leave.stopsSites !== true;
     if (node.role !== "web" && shouldServe) await watchVisitors(context, cluster, failoverMs);
-    const skipped = silent.length > 0 && `Skipped ${joinWithAnd(silent)}, which does not answer.`;
+    const skipped = silent.length > 0 && `Skipped ${joinWithAnd(silent)}, which did not answer.`;
     return {
       sentence: joinSentences(endSentence(describeDrain({ ...node, drain })), skipped),
       value: silent,

@@ -77,7 +77,7 @@ function assessRole(
 ): RoleImpact[] {
   const touched = names.filter((name) => costly.some(({ node }) => node === name));
   if (role === "web") {
-    const sentence = `Requests wait while PHP restarts on ${touched.join()}, because no other web server is serving.`;
+    const sentence = `Requests wait while PHP restarts on ${joinWithAnd(touched)}, because no other web server is serving.`;
     if (names.length === 1) return [{ steps: [], sentence, isNoticed: true }];
     return [{ steps: touched.map(plannedDrain), sentence: "Web servers are drained in turn.", isNoticed: false }];
   }

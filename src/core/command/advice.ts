@@ -50,7 +50,8 @@ const wishes: readonly { readonly words: readonly (readonly string[])[]; readonl
       ["db", "mysql", "mariadb", "sql"],
       ["select", "insert", "grant", "alter"],
     ],
-    answer: "Nonet runs no SQL. /inspect node prints the ssh command.",
+    answer:
+      "/site run CLUSTER SITE sql runs a statement in a site's database. For anything else, /inspect node prints the ssh command.",
   },
   {
     words: [

@@ -150,7 +150,7 @@ function createNotice(booking: Booking, obstacle: string, awaitsBuild: boolean):
     text: compose`${actor} scheduled it for ${asStartTime(startTime)}, before Nonet was updated. ${obstacle} ${advice}`,
     next: [
       ...(mayBuildHelp ? [{ command: `/cluster build ${cluster}`, label: "Build" }] : []),
-      { command: `/runs retry ${shortId(id)}`, label: "Book it again" },
+      { command: `/runs retry ${shortId(id)}`, label: "Schedule again" },
     ],
     ignoresQuietHours: true,
   };

@@ -9,7 +9,7 @@ require_once __DIR__ . '/run_program.php';
 require_once __DIR__ . '/describe_database.php';
 
 [, $folder, $database, $domain] = $argv;
-if (!is_dir($folder)) refuse("The code of the new version is missing in $folder. Give the command again.");
+if (!is_dir($folder)) refuse("The code of the new version is missing in $folder. Run the command again.");
 putenv("DB_DATABASE=$database");
 $answer = ask_site($folder, $domain);
 if ($answer === null) exit;

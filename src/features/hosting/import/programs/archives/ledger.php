@@ -130,6 +130,6 @@ final class Ledger {
 }
 
 function refuse_mismatch(string $what): never {
-  refuse("$what. The import stopped, so that no file is lost unnoticed. Give the command again; "
-    . 'if it stops here again, pack the site anew as zip or tar.gz.');
+  refuse("$what. The import stopped, so that no file is lost unnoticed. Run the command again; "
+    . 'if it stops here again, create a new zip or tar.gz archive of the site.');
 }

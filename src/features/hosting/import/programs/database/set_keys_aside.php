@@ -13,7 +13,7 @@ function set_keys_aside(string $name): void {
   if ($keys === []) return;
   $path = dirname($events) . '/foreign_keys.json';
   if (!write_durably($path, json_encode(['keys' => $keys], JSON_THROW_ON_ERROR))) {
-    refuse("The foreign keys of the dump could not be written to $path. Check that the storage has room, and give the command again.");
+    refuse("The foreign keys of the dump could not be written to $path. Check that the storage has room, and run the command again.");
   }
   $database->query('SET foreign_key_checks = 0, system_versioning_alter_history = KEEP');
   foreach ($keys as $key) {
