@@ -16,7 +16,7 @@ test("a drained web server stays out through builds and restarts, and status say
   expect((await stage.type("/node reboot demo web2")).result.verdict).toContain("stays drained");
   expect((await stage.type("/inspect iptables demo")).result.ok).toBe(true);
   const drained = await status();
-  expect(drained.brief?.verdict).toBe("demo serves, but web2 is drained.");
+  expect(drained.brief?.verdict).toBe("demo is serving visitors, but web2 is drained.");
   expect(drained.text).toContain("UTC: new disk");
 
   const last = await stage.type("/node drain demo web1 as well");
@@ -44,7 +44,7 @@ test.each(["lb", "db", "nfs"])(
       expect(refused.card.actions.map(({ label }) => label).join()).toContain(`${role}1`);
     }
     expect((await stage.type("/cluster build demo")).result.ok).toBe(true);
-    expect((await status()).brief?.verdict).toBe(`demo serves, but ${role}1 is drained.`);
+    expect((await status()).brief?.verdict).toBe(`demo is serving visitors, but ${role}1 is drained.`);
 
     expect((await stage.type(`/node rejoin demo ${role}1`)).result.ok).toBe(true);
     expect((await stage.type(`/failover ${role} demo`)).result.ok).toBe(true);
@@ -90,7 +90,7 @@ test("a node that misses an edit of nonet.yaml no longer returns by itself, and 
 test.each([
   ["/node drain demo admin1 new disk", "it is the only admin node"],
   ["/node drain demo web9 new disk", "web9"],
-  ["/node drain demo web2 200d new disk", "the longest is 90d"],
+  ["/node drain demo web2 200d new disk", "the maximum duration is 90d"],
   ["/node drain demo web2 2 fortnights new disk", "30m, 2h or 1d"],
   ["/node drain demo web2", "reason"],
 ])("%s is answered privately", async (line, cause) => {

@@ -73,7 +73,7 @@ test.each([
   ["/firewall block demo 203.0.113.7 0h why", "a duration is written like"],
   ["/firewall open demo 65536 lb everybody why", "a port is a number from 1 to 65535"],
   ["/firewall open demo 80/icmp lb everybody why", "a port is a number from 1 to 65535"],
-  ["/firewall close demo 443 lb", "the cluster's own ports stay open"],
+  ["/firewall close demo 443 lb", "The cluster's own ports stay open"],
   ["/firewall unblock demo 203.0.113.8", "no temporary block of 203.0.113.8/32"],
 ])("%s is answered privately", async (line, cause) => {
   expect(await stage.refuse(line)).toContain(cause);

@@ -98,7 +98,7 @@ it("takes one click for a plan with a long diff, which is also a file; what dele
   expect([...(card?.diff.slice(0, 2) ?? []), card?.diff.at(-1)]).toEqual([
     "  # web1: /etc/file0",
     "+ x",
-    "  … 56 lines more",
+    "  … 56 more lines",
   ]);
   expect(card?.actions.slice(0, 3).map(({ label, style }) => `${label}: ${style}`)).toEqual([
     "Approve: danger",

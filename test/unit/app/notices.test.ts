@@ -45,7 +45,9 @@ it("is acknowledged once by button, by a person who can see the cluster, and rec
   await inSlack.waitUntil(() => last()?.nextStep === "carol is handling it.");
   expect(last()).toMatchObject({ state: "asking", actions: [] });
   expect(last()?.facts).toContainEqual(["acknowledged", "by carol at 00:00 UTC"]);
-  await expect(api.findButton(acknowledge, at)).rejects.toThrow("carol has already taken this: db2 lags behind.");
+  await expect(api.findButton(acknowledge, at)).rejects.toThrow(
+    "carol has already acknowledged this: db2 lags behind.",
+  );
   await world.engine.notices.resolve(lag.key);
   await inSlack.waitUntil(() => last()?.state === "done");
   await expect(api.press(acknowledge, at, {}, noticed("U2"))).rejects.toMatchObject({ code: "stale_button" });

@@ -275,14 +275,14 @@ test("a viewer sees that a run happened, and how it ended", async () => {
   const list = await api.submit("/runs list", consoleCaller("vera"));
   const rows = list.kind === "answer" ? list.result.table?.rows : [];
   expect(rows?.map(([id, line, by, state, , verdict]) => [id, line, by, state, verdict])).toEqual([
-    [waiting.slice(0, 8), "/own pause prod shop", "olga", "waiting", "It waits for an approval."],
+    [waiting.slice(0, 8), "/own pause prod shop", "olga", "waiting", "It is waiting for approval."],
     [paused.slice(0, 8), "/own pause prod shop", "olga", "done", "It succeeded."],
     [failed.slice(0, 8), "/own logs prod shop", "olga", "failed", "It failed."],
     [read.slice(0, 8), "/own logs prod shop", "olga", "problems", "It ended with problems."],
   ]);
   expect(await api.submit(`/runs show ${paused}`, slack("U3", "C2"))).toMatchObject({
     shared: false,
-    card: { state: "done", nextStep: "Its details are only for people who may use its command." },
+    card: { state: "done", nextStep: "Only people who may run this command can see the details." },
   });
 });
 

@@ -31,10 +31,10 @@ test.each([
 test.each([
   ["/ssh add-key", "“rootKeys” in nonet.yaml"],
   ["/cluster install htop", "“packages” in nonet.yaml"],
-  ["/db set global max_allowed_packet=1G", "“mariadb” and “nginx” in nonet.yaml"],
+  ["/db set global max_allowed_packet=1G", "“mariadb” or “nginx” in nonet.yaml"],
   ["/node exec web1 -- uptime", "Nonet runs no shell commands"],
   ['/db query shop "SELECT 1"', "runs a statement in a site's database"],
-  ["/service stop cron on web1", "Nonet stops no service"],
+  ["/service stop cron on web1", "Nonet does not stop services"],
   ["/firewall ban 192.0.2.0/24 permanently", "last 90 days at most"],
   ["/nonet undo", "no general undo"],
   ["/cluster undo", "no general undo"],

@@ -109,7 +109,7 @@ describe("denials", () => {
       "a channel for other clusters",
       slack("U1", "C2"),
       scale3,
-      "/cluster scale on prod is not allowed in the channel staging, which is only for staging. Use a channel of that cluster.",
+      "/cluster scale on prod is not allowed in the channel staging, which is only for staging. Use a channel that is meant for that cluster.",
     ],
     [
       "an approval",

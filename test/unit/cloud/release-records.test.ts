@@ -194,7 +194,7 @@ test("only records of the plan go, and only while they point at the address", as
   await account.add("example.org", `late A ${address}`);
   const { lines } = await account.run(ofMachines, planned);
   expect(lines[0]).toBe(
-    `late.example.org A ${address}: delete it yourself, because the approved plan did not have it.`,
+    `late.example.org A ${address}: delete it yourself, because the approved plan did not include it.`,
   );
   expect(await account.list()).toHaveLength(2);
 });

@@ -40,7 +40,7 @@ test.each(["LINODE_API_URL", "LINODE_FENCE_URL"])(
   async (name) => {
     const read = (url: string) => configOf("clusters: []", { [name]: url, LINODE_FENCE_TOKEN: "f" });
     for (const host of ["api.linode.com", "8.8.8.8", "[2600:3c00::1]", "[64:ff9b::808:808]", "localhost.example.org"])
-      expect((await read(`http://${host}`)).warnings.join()).toContain(`\`${name}\`: plain HTTP shows the tokens`);
+      expect((await read(`http://${host}`)).warnings.join()).toContain(`\`${name}\`: plain HTTP exposes the tokens`);
     for (const host of ["localhost", "127.0.0.1:8518", "[::1]", "10.1.2.3", "[fd00::1]", "198.18.254.1"])
       expect(await read(`http://${host}`)).toMatchObject({ fencing: { url: `http://${host}` }, warnings: [] });
     expect((await read("https://api.linode.com")).warnings).toEqual([]);
@@ -50,7 +50,7 @@ test.each(["LINODE_API_URL", "LINODE_FENCE_URL"])(
 test("a new installation says whether the way to its database is encrypted; one from before goes on, and is told", async () => {
   const state = mkdtempSync(join(dir, "state-"));
   const read = (url: string) => configOf("", { DATABASE_URL: url, NONET_STATE_DIR: state });
-  const problem = "`DATABASE_URL`: whoever is on the way to db.example.org can read and change the store";
+  const problem = "`DATABASE_URL`: anyone on the network path to db.example.org can read and change the store";
   const open = "postgres://nonet:hidden@db.example.org/nonet";
   await expect(read(open)).rejects.toThrow(problem);
   for (const url of [

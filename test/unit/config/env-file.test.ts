@@ -77,8 +77,16 @@ it("keeps what a password may have", () => {
 });
 
 it.each([
-  ["a colon", "# Linode\nLINODE_TOKEN: abc", ".env, line 2: it is ignored, because it is not like LINODE_TOKEN=value"],
-  ["a value alone", 'NONET_KEY="a\nb"\nabc', ".env, line 3: it is ignored, because it is not like NAME=value"],
+  [
+    "a colon",
+    "# Linode\nLINODE_TOKEN: abc",
+    ".env, line 2: it is ignored, because it does not have the form LINODE_TOKEN=value",
+  ],
+  [
+    "a value alone",
+    'NONET_KEY="a\nb"\nabc',
+    ".env, line 3: it is ignored, because it does not have the form NAME=value",
+  ],
   [
     "a misspelled name",
     "LINODE_TOKN=abc",
@@ -121,13 +129,13 @@ it.each([
   ["LINODE_TOKEN=abc#prod", "abc", true],
 ])("reads %s as %j, and warns: %s", (line, value, warns) => {
   expect(Object.values(load(line))).toEqual([value]);
-  expect(problems(line)).toMatch(warns ? /^\.env, line 1: [A-Z_]+ ends at its #; put the value in quotes/ : /^$/);
+  expect(problems(line)).toMatch(warns ? /^\.env, line 1: [A-Z_]+ is cut off at the #; put the value in quotes/ : /^$/);
 });
 
 it.each(["=abc#def12345", " = abc#def # of the relay", "=#abc", "=abc# of the relay"])(
   "refuses MAIL_PASSWORD%s, which # would cut",
   (rest) => {
-    const message = `${path}, line 3: MAIL_PASSWORD ends at its #; put the value in quotes, or a space before a comment.`;
+    const message = `${path}, line 3: MAIL_PASSWORD is cut off at the #; put the value in quotes, or put a space before a comment.`;
     expect(() => load(`${clean}export MAIL_PASSWORD${rest}`)).toThrow(expect.objectContaining({ message }));
   },
 );

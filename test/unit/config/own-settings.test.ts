@@ -66,8 +66,8 @@ test.each([
   ["nginx: { web: { error_page: 500 502 /50x.html } }", "another web server"],
   ["packages: { all: [ufw] }", "firewall"],
   ["packages: { web: [php8.2.+] }", "pattern"],
-  [`rootKeys: [${key.slice(0, -4)}]`, "cut short"],
-  [`rootKeys: [${key.slice(0, 32)}\n      ${key.slice(32)}]`, "cut short"],
+  [`rootKeys: [${key.slice(0, -4)}]`, "is truncated"],
+  [`rootKeys: [${key.slice(0, 32)}\n      ${key.slice(32)}]`, "is truncated"],
 ])("%s is refused, and an installation that has it starts with a notice", async (text, reason) => {
   const problem = new RegExp(`line 4: .*${reason}`);
   await expect(read(text)).rejects.toThrow(problem);

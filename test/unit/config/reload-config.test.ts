@@ -110,13 +110,13 @@ it("says who still gets in by SFTP, and the command that ends it", async () => {
   const say = () => reload(live, async () => undefined, log());
   await write(files("bob"), files("dave"));
   expect(await say()).toContain(
-    "\n! By SFTP, alice and carol can still do what the old file allowed: run /cluster build prod",
+    "\n! The old SFTP permissions of alice and carol still apply until you run /cluster build prod",
   );
   // Other networks, another key or another site count as well.
   await write(files("bob").replace("198.51.100.0/24", "198.51.100.7/32"), files("dave"));
-  expect(await say()).toContain("By SFTP, bob can still");
+  expect(await say()).toContain("The old SFTP permissions of bob still apply");
   await write(files("bob", "erin").replace("198.51.100.0/24", "198.51.100.7/32"), files("dave"));
-  expect(await say()).not.toContain("By SFTP");
+  expect(await say()).not.toContain("The old SFTP permissions");
 });
 
 it("removes a right even if the store cannot save", async () => {

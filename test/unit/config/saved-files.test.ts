@@ -67,7 +67,7 @@ it.each([
   [
     "the same key twice",
     "people: []\npeople: []",
-    "line 2: it is not YAML: Map keys must be unique; the same key stands above",
+    "line 2: it is not YAML: Map keys must be unique; the same key appears above",
   ],
   ["an alias of nothing", "people: *team", "it is not YAML: Unresolved alias"],
   [

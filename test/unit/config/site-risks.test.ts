@@ -22,9 +22,9 @@ const text = `clusters:
 `;
 const problems = [
   "cluster prod, line 7: `sites.php.post_max_size`: PHP does not understand 60MB; write 60M",
-  "cluster prod, line 9: `sites.cron.run`: no shell reads it, and it runs in the folder of the site; write [php, artisan, schedule:run]",
-  'cluster prod, line 10: `sites.cron.run`: no shell reads it, and it runs in the folder of the site; write [sh, -c, "TZ=Europe/Berlin php ~/bin/mails.php"]',
-  "cluster prod, line 11: `sites.commands.mails`: no shell reads it, and it runs in the folder of the site; write [php, bin/mails.php]",
+  "cluster prod, line 9: `sites.cron.run`: the command runs without a shell, in the site's folder; write [php, artisan, schedule:run]",
+  'cluster prod, line 10: `sites.cron.run`: the command runs without a shell, in the site\'s folder; write [sh, -c, "TZ=Europe/Berlin php ~/bin/mails.php"]',
+  "cluster prod, line 11: `sites.commands.mails`: the command runs without a shell, in the site's folder; write [php, bin/mails.php]",
 ];
 
 const taken = `clusters:

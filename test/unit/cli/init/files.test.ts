@@ -49,7 +49,7 @@ describe("the configuration file", () => {
     await expect(open()).rejects.toThrow(`${path}, line 1: it is not YAML`);
     writeFileSync(path, "Clusters: []\n");
     await expect(open()).rejects.toThrow(
-      /it is understood, but not written as in \/.*docs\/reference\/configuration\.md/,
+      /Nonet can read this file, but it does not follow the format in \/.*docs\/reference\/configuration\.md/,
     );
   });
 });

@@ -70,7 +70,7 @@ it("keeps an admin1 that exists or that the file names, until a cluster without 
 
 it("says once that the token may not ask", async () => {
   await faultApi(bench.stateDir, { restrictedUser: "may-create" });
-  expect((await answer()).warnings).toEqual([expect.stringContaining("Not checked")]);
+  expect((await answer()).warnings).toEqual([expect.stringContaining("Nonet did not check")]);
 });
 
 it("warns of all that would stop a build", async () => {

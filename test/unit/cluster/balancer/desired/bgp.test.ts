@@ -31,7 +31,7 @@ describe("the route servers", () => {
     expect(inRegion("xx-new", 99)[3]).toBe("2600:3c0f:99:34::4");
   });
   test("of an unknown data centre are an error that says what to do", () => {
-    expect(() => inRegion("us-west")).toThrow("does not know Linode's number of the data centre us-west");
+    expect(() => inRegion("us-west")).toThrow("does not know Linode's ID for the data centre us-west");
     expect(() => inRegion("us-west")).toThrow(
       expect.objectContaining({ code: "unknown_data_centre", hint: expect.stringContaining("network.dataCentre") }),
     );

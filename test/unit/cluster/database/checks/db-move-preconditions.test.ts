@@ -72,12 +72,12 @@ test.each([
   [
     "a stopped thread",
     { to: known(behind(db2, { applies: "No" })) },
-    "not_replicating: db2 does not replicate: it stopped applying at binlog.000001:838.",
+    "not_replicating: db2 does not replicate: it stopped applying changes at binlog.000001:838.",
   ],
   [
     "the way back stopped",
     { from: known(behind(db1, { receives: "Connecting" })) },
-    "not_replicating: db1 does not replicate: it does not receive from db2, its state is Connecting.",
+    "not_replicating: db1 does not replicate: it is not receiving changes from db2, its state is Connecting.",
   ],
   [
     "writes nobody acknowledges",

@@ -106,7 +106,7 @@ it.each<[string, Edit, string]>([
     "db1 has auto-increment in steps of 1 from 1 instead of 2 from 1",
   ],
   ["same id", (state) => ({ ...state, serverId: 2 }), "db1 has server_id 2 instead of 1"],
-  ["nobody", (state) => ({ ...state, source: null }), "db1 does not replicate: it has no source"],
+  ["nobody", (state) => ({ ...state, source: null }), "db1 does not replicate: it has no replication source"],
   [
     "another way",
     (state) => ({ ...state, source: state.source && { ...state.source, byGtid: false } }),
@@ -118,7 +118,7 @@ it.each<[string, Edit, string]>([
       ...state,
       source: state.source && { ...state.source, applies: "No", applyError: { code: 1062, text: "Duplicate entry" } },
     }),
-    "db1 does not replicate: it stopped applying at binlog.000001:838: Duplicate entry (error 1062)",
+    "db1 does not replicate: it stopped applying changes at binlog.000001:838: Duplicate entry (error 1062)",
   ],
   [
     "lag",

@@ -59,7 +59,9 @@ describe("a node that does not answer", () => {
     for (const { name } of cluster.nodes) nodes.dead.add(name);
     const { alerts, unknown } = await judge(nodes);
     expect(alerts).toMatchObject([{ key: "reach", title: "no node of demo answers", confirmations: 2 }]);
-    expect(alerts[0]?.text).toMatch(/9 of 9 machines run, so Nonet's own address has probably changed: .* operators/);
+    expect(alerts[0]?.text).toMatch(
+      /9 of 9 machines are running, so Nonet's own address has probably changed: .* operators/,
+    );
     expect(alerts[0]?.facts).toContainEqual(["operators", cluster.blueprint.operators.join(", ")]);
     expect(unknown.some((words) => matchesKeyPrefix(words, "node lb1 gone"))).toBe(true);
   });

@@ -54,7 +54,7 @@ describe("fencing", () => {
   });
   it("that is off where it should be on is degraded", () => {
     expect(verdict(told({ fencing: false }), "fencing")).toBe(
-      "degraded: fencing of the db pair is disabled, unlike in the blueprint",
+      "degraded: fencing of the db pair is disabled, which differs from the blueprint",
     );
   });
   it("without what does it is degraded, unless nobody is there to do it", () => {

@@ -79,12 +79,12 @@ describe("a role does not move", () => {
     [
       "between nodes whose clocks differ",
       { skewMs: 5 * 3_600_000 },
-      "members: The clock of nfs2 is 5 h ahead of nfs1's, so Pacemaker would ignore the move.",
+      "members: The clock of nfs2 is 5 h ahead of nfs1's, so Pacemaker would ignore the failover.",
     ],
     [
       "to the node that has it",
       { status: { running: { ...well("nfs").running, vip: on("nfs2") } } },
-      "holder: nfs2 is the active storage node already.",
+      "holder: nfs2 is already the active storage node.",
     ],
     [
       "when nobody has it",
@@ -94,7 +94,7 @@ describe("a role does not move", () => {
     [
       "when the nodes do not agree who has it",
       { second: known({ ...well("nfs"), running: { ...well("nfs").running, vip: on("nfs2") } }) },
-      "holder: The nodes of the nfs pair disagree which one is active.",
+      "holder: The nodes of the nfs pair disagree about which one is active.",
     ],
     [
       "to a node that is gone",
@@ -134,7 +134,7 @@ describe("a role does not move", () => {
     [
       "with fencing switched off",
       { status: { fencing: false } },
-      "fencing: Fencing of the nfs pair is disabled, unlike in the blueprint.",
+      "fencing: Fencing of the nfs pair is disabled, which differs from the blueprint.",
     ],
     [
       "when a node could not be fenced",
