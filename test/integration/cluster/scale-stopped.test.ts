@@ -26,7 +26,7 @@ it("deletes what it created if the provider has no more machines", async () => {
   harness.script().refused = { label: "demo-web4", code: "cloud_quota" };
   const end = await harness.type("/cluster scale demo web 4");
   expect(end.result.ok).toBe(false);
-  expect(JSON.stringify(end.card)).toContain("demo is unchanged; new machines were deleted again.");
+  expect(JSON.stringify(end.card)).toContain("demo is unchanged; the new machines were deleted.");
   expect(harness.script().changes).toEqual([]);
   expect([await harness.wanted(), await harness.webs()]).toEqual([2, ["web1", "web2"]]);
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain("No changes");
@@ -40,7 +40,7 @@ it("keeps what it created if the provider stops answering, and lists it", async 
   expect(harness.script().changes).toEqual([]);
   expect([await harness.wanted(), await harness.webs()]).toEqual([2, ["web1", "web2", "web3"]]);
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain(
-    "the blueprint no longer has them: web3. To delete them, run /cluster scale demo web 2",
+    "they are no longer in the blueprint: web3. To delete them, run /cluster scale demo web 2",
   );
 });
 
@@ -91,7 +91,7 @@ it("does not use a server that fails its checks; the same command continues", as
     );
   };
   const end = await harness.type("/cluster scale demo web 3");
-  expect(end.result.verdict).toMatch(/^web3: It does not serve the page/);
+  expect(end.result.verdict).toMatch(/^web3: It does not serve the status page/);
   expect(harness.script().changes).not.toContain("lb2 /etc/nginx/nginx.conf");
   expect(harness.script().failed).toEqual([]);
   harness.script().afterChange = () => Promise.resolve();

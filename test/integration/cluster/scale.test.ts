@@ -44,7 +44,7 @@ it("adds two web servers: firewalls first, then one load balancer after the othe
     "Create web3, web4: g6-nanode-1 in us-ord",
     "db1, db2: opens MariaDB (TCP 3306) to web3 and web4",
     "nfs1, nfs2: opens NFS (TCP 2049) to web3 and web4",
-    expect.stringMatching(/^\d+ changes of configuration on 9 nodes/),
+    expect.stringMatching(/^\d+ configuration changes on 9 nodes/),
   ]);
   expect(end.asked[0]?.question?.explanation).toContainEqual(expect.stringContaining("update /etc/hosts"));
   expect(end.asked[0]?.diff[0]).toBe("  # db1, db2: iptables, IPv4");

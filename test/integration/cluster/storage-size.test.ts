@@ -18,7 +18,7 @@ it("refuses what cannot work before anybody approves it, with the way out", asyn
   };
   expect(await refusal("256MB")).toContain("The storage of demo has 256 MB already.");
   const smaller = await refusal("128MB");
-  expect(smaller).toContain("The storage of demo has 256 MB, and a disk with files on it cannot shrink.");
+  expect(smaller).toContain("The storage size of demo is 256 MB, and a disk with files on it cannot shrink.");
   expect(smaller).toContain("define another cluster with 128 MB in nonet.yaml");
   expect(await refusal("100GB")).toContain("too small for 102400 MB of storage");
   await expect(harness.start("/cluster scale demo db 10GB")).rejects.toThrow("only nfs has a storage size");
@@ -58,7 +58,7 @@ it("names price, outage and new size before the approval", { timeout: timeoutMs 
     "Enlarges the storage disk of nfs1 and nfs2 to 15 GB.",
     "One after the other, each is off for some minutes",
     "Visitors get slow pages",
-    "The new space is synchronized at the end, for at least 2 minutes; until then, no node can take over the storage.",
+    "The new space is synchronized at the end, which takes at least 2 minutes; until then, no node can take over the storage.",
     "Cost: no change",
   ])
     expect(asked).toContain(part);
@@ -79,7 +79,7 @@ it("takes a larger size from the configuration, and builds it", { timeout: timeo
 it("keeps the storage when the configuration wants less, and says so", { timeout: timeoutMs }, async () => {
   await harness.close();
   await harness.reopen((blueprint) => withStorageMb(blueprint, 512));
-  const words = "The storage keeps its 12 GB, although 512 MB are wanted: a disk with files on it cannot shrink.";
+  const words = "The storage stays at 12 GB instead of the requested 512 MB: a disk with files on it cannot shrink.";
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain(words);
   expect((await harness.type("/cluster build demo")).result).toMatchObject({ ok: true, data: { changed: 0 } });
   const { verdict } = (await harness.type("/cluster plan demo")).result;

@@ -22,10 +22,10 @@ it("says before the approval what happens, how to stop, and how to go back until
   const asked = JSON.stringify(end.asked[0]);
   for (const part of [
     "Installs Debian 13 on 9 nodes, one at a time: web1, web2, admin1, lb2, lb1, nfs2, nfs1, db2, db1.",
-    "One failover each: lb, nfs, and db.",
-    "Before the databases change, a full copy of them is stored on admin1 and tested; it stays until /cluster delete-copies demo.",
+    "Each of these pairs fails over once: lb, nfs, and db.",
+    "Before the databases change, a full copy of them is stored on admin1 and tested; it is kept until you run /cluster delete-copies demo.",
     "To stop, cancel the run: it ends after the current node.",
-    "To go back: /cluster upgrade demo debian12; a pair goes back only until its second node is rebuilt (lb1, nfs1, and db1).",
+    "To downgrade: /cluster upgrade demo debian12; a pair can be downgraded only until its second node is rebuilt (lb1, nfs1, and db1).",
   ])
     expect(asked).toContain(part);
   expect(harness.script().changes).toEqual([]);
@@ -93,7 +93,9 @@ it("is done once, and stays after a restart with the old configuration", { timeo
   await harness.close();
   await harness.reopen();
   const plan = (await harness.type("/cluster plan demo")).result;
-  expect(plan.verdict).toContain("A build reinstalls no machine; to keep what runs, remove os from nonet.yaml.");
+  expect(plan.verdict).toContain(
+    "A build never reinstalls a machine. To keep the installed systems, remove “os” from nonet.yaml.",
+  );
   // Simulated nodes have no Pacemaker, which starts MariaDB once it is allowed to.
   expect(plan.table?.rows.filter(([, item]) => item !== "systemd unit mariadb.service state")).toEqual([]);
   expect((await harness.type("/cluster status demo")).result.verdict).toBe("consistent");

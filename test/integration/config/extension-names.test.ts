@@ -136,7 +136,7 @@ test("a bot that starts has a notice for each name", async () => {
   await bot.listen();
   const listed = JSON.stringify((await type("/notices list")).table);
   expect(listed).toContain(
-    "/backup status runs yours. Where Nonet's messages or manual name it, type /nonet-backup status",
+    "/backup status runs your extension's command. When Nonet's messages or manual mention that command, type /nonet-backup status",
   );
-  expect(listed).toContain("Runs of Nonet's are called “nonet-install certificate”");
+  expect(listed).toContain("Runs of the built-in playbook are called “nonet-install certificate”");
 });

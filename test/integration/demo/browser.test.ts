@@ -126,7 +126,7 @@ async function overlapFaults(visitor: Visitor): Promise<void> {
   await page.getByRole("button", { name: "Add a stray firewall rule" }).click();
   await page.getByText("2 faults at once").waitFor();
   await page.getByRole("button", { name: "Fill a disk", disabled: true }).click({ force: true });
-  await page.locator("#refusal").getByText("The disk of web2 is full already.").waitFor();
+  await page.locator("#refusal").getByText("The disk of web2 is already full.").waitFor();
   await checkLayout(visitor, "two faults");
   for (const line of await page.locator("#commands .command").allInnerTexts()) await visitor.run(line);
   await visitor.reach("explore");

@@ -82,7 +82,7 @@ test("faults overlap, also while alerts are muted, and a button that can do noth
 
   await press("firewall");
   await waitForStep("silent");
-  expect(await readObstacles()).toEqual({ firewall: "db1 has the rule already." });
+  expect(await readObstacles()).toEqual({ firewall: "db1 already has the rule." });
   await type("/notices unmute prod all");
   await press("power");
   await press("firewall");

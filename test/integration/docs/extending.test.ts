@@ -127,7 +127,7 @@ function ended(runId: string, answerTo = (card: PlainCard) => card.question?.app
 
 const titles = ({ card }: Ended) => card.checklist.filter(({ state }) => state === "done").map(({ title }) => title);
 const stepsOn = (node: string) =>
-  ["Note when PHP was started", "Restart PHP", "Wait for the page"].map((title) => `${title} on ${node}`);
+  ["Note when PHP was started", "Restart PHP", "Wait for the status page"].map((title) => `${title} on ${node}`);
 const planned = ["Plan", "Approval", "Check the plan once more"];
 
 beforeAll(async () => {
@@ -231,7 +231,7 @@ it("stops at a web server that does not come back, says so, and leaves the other
   };
   const end = await ended(await start("/web restart demo"));
   expect(end.result.ok).toBe(false);
-  expect(end.card.verdict).toMatch(/^web2: It does not serve the page: /);
+  expect(end.card.verdict).toMatch(/^web2: It does not serve the status page: /);
   expect(end.card.facts).toContainEqual(["state", expect.stringMatching(/Completed: web1\. Not changed: web3\./)]);
   expect(titles(end)).toEqual([...planned, ...stepsOn("web1"), ...stepsOn("web2").slice(0, 2)]);
   expect(restarts).toEqual(["web1", "web2"]);

@@ -48,7 +48,7 @@ onBothStores(({ location }) => {
     }
     expect(started).toHaveLength(placesOfAgents);
     expect(new Set(refusals)).toEqual(
-      new Set(["All agents together have 16 commands under way, and can have no more."]),
+      new Set(["All agents together have 16 commands in progress, which is the limit."]),
     );
     for (const runId of started) await eventOf(engine, runId, "step.started");
     await expect.poll(() => sessions.pending).toBe(agentSessionsPerNode);

@@ -200,7 +200,7 @@ onBothStores((store) => {
     await eventOf(before.engine, holder, "step.started", 3);
     const id = await before.start(shop);
     expect(await eventOf(before.engine, id, "step.said")).toMatchObject({
-      sentence: `Waits until run ${holder.slice(0, 8)} has changed the configuration of the nodes.`,
+      sentence: `Waiting until run ${holder.slice(0, 8)} has changed the configuration of the nodes.`,
     });
     await before.close();
 

@@ -20,7 +20,7 @@ describe("/node replace of admin1", () => {
     harness.loseNode("admin1");
     for (const node of ["lb1", "lb2", "db1", "db2", "nfs1", "nfs2"])
       tell(`${node} quorum state`, () => ({ quorate: true, votes: 2, expected: 3 }));
-    expect(await readQuestion(command)).toContain("All pairs are complete");
+    expect(await readQuestion(command)).toContain("All pairs have both nodes");
   });
 
   it("is planned when a pair waits for it", async () => {
@@ -31,7 +31,7 @@ describe("/node replace of admin1", () => {
 
   it("is the only replacement that need not wait for a host that is down", async () => {
     harness.loseNode("admin1", "stopped");
-    expect(await readQuestion(command)).toContain("so that /cluster build creates another one");
+    expect(await readQuestion(command)).toContain("so that /cluster build creates a new one");
     harness.loseNode("db2", "stopped");
     expect(await harness.readVerdict("/node replace demo db2")).toContain("Linode is repairing its host");
   });

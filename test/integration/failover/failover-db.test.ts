@@ -30,7 +30,7 @@ it("makes the standby database active, and checks that both have a row from a we
 it("moves it back to a given database, but not to the active one", async () => {
   const current = await harness.type("/failover db demo to db2");
   expect(current.result.verdict).toBe(
-    "db2 is the active database already. Nothing was changed. Choose db1, or leave out the node to use the standby.",
+    "db2 is already the active database. Nothing was changed. Choose db1, or leave out the node to use the standby.",
   );
   expect((await harness.type("/failover db demo to db1")).result).toMatchObject({ ok: true, data: { to: "db1" } });
   await expect(harness.start("/failover db demo to db3")).rejects.toThrow(
@@ -71,7 +71,7 @@ it("names tables that differ in each plan that moves the database, and in the re
   await harness.type("/inspect replication demo checksums=yes");
   const drill = await harness.type("/cluster drill demo", ["no"]);
   expect(drill.asked).toEqual([]);
-  expect(JSON.stringify(drill.result)).toMatch(/site\.status[^]*Repair them/);
+  expect(JSON.stringify(drill.result)).toMatch(/site\.status[^]*Repair the differences/);
   const plans = [];
   for (const command of [
     "/node reboot demo db1",

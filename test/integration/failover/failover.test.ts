@@ -32,7 +32,7 @@ it("refuses the active node, and a node outside of the pair", async () => {
   const current = await harness.type("/failover lb demo to lb2");
   expect(current.result.ok).toBe(false);
   expect(current.result.verdict).toBe(
-    "lb2 is the active load balancer already. Nothing was changed. Choose lb1, or leave out the node to use the standby.",
+    "lb2 is already the active load balancer. Nothing was changed. Choose lb1, or leave out the node to use the standby.",
   );
   await expect(harness.start("/failover lb demo to lb3")).rejects.toThrow(
     "to: the nodes of the lb pair are lb1 and lb2.",
@@ -200,7 +200,9 @@ it("looks at the configuration of the load balancer that takes over, and not at 
   await expect(harness.type("/failover lb demo")).resolves.toMatchObject({
     result: {
       ok: false,
-      verdict: expect.stringContaining(`Not as declared: ${conf} on ${active} and nginx.service on ${active}.`),
+      verdict: expect.stringContaining(
+        `Not configured as declared: ${conf} on ${active} and nginx.service on ${active}.`,
+      ),
     },
   });
 });

@@ -26,7 +26,7 @@ test("a failover refuses a standby that had a replication filter, and a rejoin a
   expect(JSON.stringify(declined.asked[1])).toContain("a replication filter on db2 may have skipped rows");
   expect(declined.result).toMatchObject({
     ok: false,
-    verdict: expect.stringContaining("db2 runs, but cannot take over"),
+    verdict: expect.stringContaining("db2 is running, but cannot take over"),
   });
 });
 
@@ -43,7 +43,7 @@ test("a failover refuses a standby that a constraint bans, and names the constra
   const { result } = await harness.type("/failover lb demo");
   expect(result.verdict).toContain("lb2 cannot take over: the constraint cli-ban-vip-on-lb2 keeps vip off it.");
   const { asked } = await harness.type("/node rejoin demo lb2", ["no"]);
-  expect(JSON.stringify(asked[0])).toContain("Clears what keeps Pacemaker from using lb2: constraints.");
+  expect(JSON.stringify(asked[0])).toContain("Clears what prevents Pacemaker from using lb2: constraints.");
 });
 
 test("a standby where a resource has failed too often cannot take over, also when no failure is listed", async () => {
@@ -51,7 +51,7 @@ test("a standby where a resource has failed too often cannot take over, also whe
   const { result } = await harness.type("/failover db demo");
   expect(result.verdict).toContain("db2 cannot take over: mariadb has failed there too often.");
   const { asked } = await harness.type("/node rejoin demo db2", ["no"]);
-  expect(JSON.stringify(asked[0])).toContain("Clears what keeps Pacemaker from using db2: failed actions.");
+  expect(JSON.stringify(asked[0])).toContain("Clears what prevents Pacemaker from using db2: failed actions.");
 });
 
 test("a build whose last inspection does not pass says neither that all checks passed nor that nothing is needed", async () => {

@@ -23,7 +23,7 @@ it("a failover whose node becomes active by itself before the approval changes n
   expect(asked).toHaveLength(1);
   expect(result).toMatchObject({
     ok: true,
-    verdict: "lb2 is the active load balancer already; nothing is left to do.",
+    verdict: "lb2 is already the active load balancer; nothing is left to do.",
   });
   expect(harness.play().changes).toEqual([]);
 });
@@ -31,7 +31,9 @@ it("a failover whose node becomes active by itself before the approval changes n
 it("a failover soon after another one says in its plan where the role was before", async () => {
   const plan = async () => (await harness.type("/failover db demo", ["no"])).asked[0]?.question?.text;
   await harness.seeActive("db", "db2", 50 * 60_000);
-  expect(await plan()).not.toContain("It was on");
+  expect(await plan()).not.toContain("The active node was");
   await harness.seeActive("db", "db1", 4 * 60_000);
-  expect(await plan()).toMatch(/It was on db2 until .+ UTC: make sure that whatever moved it to db1 is fixed\./);
+  expect(await plan()).toMatch(
+    /The active node was db2 until .+ UTC: make sure that the cause of the move to db1 is fixed\./,
+  );
 });

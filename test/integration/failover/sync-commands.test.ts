@@ -29,7 +29,11 @@ it.each<[string, string, SyncState]>([
   ["/failover db demo", "nonet-sync-guard.service does not run", "stopped"],
   ["/node replace demo db1", `db2 may lack writes that db1 has acknowledged ${since}`, reportAhead("db1")],
   ["/node replace demo db2", "db2 may have the only good copy", reportAhead("db2")],
-  ["/node reboot demo db2", "Writes would wait while db1 is alone", createReport({}, { error: "timed out" })],
+  [
+    "/node reboot demo db2",
+    "Writes would be blocked while db1 runs without its peer",
+    createReport({}, { error: "timed out" }),
+  ],
 ])("%s refuses: %s", async (command, reason, state) => {
   harness.tellSync("db", state);
   expect(await harness.readVerdict(command)).toContain(reason);
@@ -39,7 +43,7 @@ it.each<[string, string, SyncState]>([
 it("/cluster build does not recreate the only good copy before its loss is accepted", async () => {
   harness.tellSync("db", reportAhead("db1"));
   harness.loseNode("db1", "gone");
-  expect(await harness.readVerdict("/cluster build demo")).toContain(`db2 may lack its writes ${since}`);
+  expect(await harness.readVerdict("/cluster build demo")).toContain(`db2 may lack this node's writes ${since}`);
 });
 
 it("/node rejoin starts a Pacemaker that has ended", async () => {
@@ -75,7 +79,7 @@ it("/node reboot says that nobody takes over from the only good copy", async () 
   harness.tellSync("db", reportAhead("db1"));
   harness.loseNode("db1", "running");
   const { asked } = await harness.type("/node reboot demo db1", ["no"]);
-  expect(asked[0]?.question?.text).toContain("It has the only good copy, so its peer does not take over");
+  expect(asked[0]?.question?.text).toContain("It has the only good copy of the data, so its peer does not take over");
 });
 
 describe("/node rejoin", () => {
@@ -136,8 +140,8 @@ describe("/node confirm-dead", () => {
 
   it.each([
     [`db2 lacks writes that db1 has acknowledged ${since}`, reportAhead("db1")],
-    ["since when is unknown", createReport({ ahead: { db1: null, db2: null } })],
-    ["since when is unknown", createReport({}, { complete: false })],
+    ["It is not known how far back they go", createReport({ ahead: { db1: null, db2: null } })],
+    ["It is not known how far back they go", createReport({}, { complete: false })],
   ])("accepts the loss although Pacemaker does not wait: %s", async (words, state) => {
     harness.tellSync("db", state);
     const { asked } = await harness.type(command);
@@ -149,7 +153,7 @@ describe("/node confirm-dead", () => {
   it("says when nothing is lost", async () => {
     setAwaited(true);
     const { asked } = await harness.type(command);
-    expect(asked[0]?.question?.text).toContain("By the sync record, db2 lacks no acknowledged write.");
+    expect(asked[0]?.question?.text).toContain("According to the sync record, db2 has every acknowledged write.");
   });
 
   it("only tells Pacemaker where no guard is installed", async () => {

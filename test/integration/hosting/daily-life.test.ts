@@ -163,7 +163,7 @@ describe("mail", () => {
     script().facts = { "mail outcome": { ok: false, said: "535 5.7.8 Bad credentials" } };
     expect((await type("/mail test ops@example.org")).result).toMatchObject({
       ok: false,
-      verdict: expect.stringContaining("refuses the user or the password"),
+      verdict: expect.stringContaining("rejects the user name or the password"),
     });
   });
 
@@ -245,7 +245,9 @@ describe("changes", () => {
     );
     script().changes.length = 0;
     const { asked } = await type("/site change blog proxies=cloudflare,203.0.113.0/24");
-    expect(JSON.stringify(asked)).toContain("cloudflare and 203.0.113.0/24 may then name the address of any visitor");
+    expect(JSON.stringify(asked)).toContain(
+      "cloudflare and 203.0.113.0/24 will be trusted to report any visitor's IP address",
+    );
     expect(script().changes).toContain("lb2 /etc/nginx/traffic/sites/blog.proxies");
     script().facts = { "domain addresses": ["104.16.0.1", "2606:4700::1"] };
     const proxied = await type("/site change blog domains=blog.example.org");
@@ -303,7 +305,7 @@ describe("changes", () => {
     script().facts = { "site files since": { count: 2, isPartial: false } };
     const { asked } = await type(result.next?.find(({ label }) => label === "Go live")?.command ?? "");
     expect(JSON.stringify(asked)).toMatch(
-      new RegExp(`version ${version}.*orders \\(grown by 3 rows\\).*It lacks 2 files`),
+      new RegExp(`version ${version}.*orders \\(grown by 3 rows\\).*The replacement data lacks 2 files`),
     );
   });
 });

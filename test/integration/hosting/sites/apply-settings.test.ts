@@ -25,7 +25,7 @@ test("settings are applied to the live commit, without the branch's code, migrat
   expect(await readCommit()).toBe(live);
   const back = await harness.type("/site rollback demo shop");
   expect(JSON.stringify(back.asked)).toMatch(/Roll shop back to release [\d-]+, with commit \w{7} \(“v1”\)/);
-  expect(JSON.stringify(back.asked)).not.toContain("has changed the database");
+  expect(JSON.stringify(back.asked)).not.toContain("changed the database");
 });
 
 test("a deploy before the approval is not taken back", async () => {
@@ -36,7 +36,7 @@ test("a deploy before the approval is not taken back", async () => {
     /Deploy commit \w{7} of v2 to shop, in place of commit \w{7} \(“v1”\)/,
   );
   const live = await readCommit();
-  expect((await harness.finishRun(runId)).result.verdict).toContain(`shop runs commit ${live} now`);
+  expect((await harness.finishRun(runId)).result.verdict).toContain(`shop now runs commit ${live}`);
   expect(await readCommit()).toBe(live);
 });
 
@@ -49,9 +49,9 @@ test("a live commit that the repository has lost is named, with both ways on", a
 
 test("the plan warns if the shared folders are no longer those of the live release", async () => {
   const plan = async () => JSON.stringify((await harness.type(apply, ["no"])).asked);
-  expect(await plan()).not.toContain("was built with other");
+  expect(await plan()).not.toContain("was built with different");
   await harness.type("/site change demo shop shared=uploads");
-  expect(await plan()).toContain("was built with other commands or shared folders");
+  expect(await plan()).toContain("was built with different commands or shared folders");
   expect(await plan()).toContain("the release shares uploads.");
 });
 

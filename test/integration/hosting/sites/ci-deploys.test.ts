@@ -171,7 +171,7 @@ describe.runIf(["curl", "git", "nginx"].every(present))("curl in a CI job, throu
     const id = commit();
     const leaked = await readToken("shop");
     const refused = await runJob("blog", { token: leaked });
-    expect(refused).toMatchObject(failsWith("This is not the deploy token of a site here."));
+    expect(refused).toMatchObject(failsWith("This deploy token does not match any site here."));
     expect(await runJob("none", { token: leaked })).toEqual(refused);
     const rotated = JSON.stringify(await simulated.type("/site rotate-token demo shop"));
     expect(await runJob("shop", { token: leaked })).toEqual(refused);
@@ -199,7 +199,7 @@ describe.runIf(["curl", "git", "nginx"].every(present))("curl in a CI job, throu
     await expect.poll(() => printed.errors).toContain("502");
     simulated = await openBot();
     await simulated.bot.api.answer(runId, owner, "yes");
-    const body = expect.stringMatching(/it waits for a person's approval\.\n.*succeeded\./s);
+    const body = expect.stringMatching(/it is waiting for a person's approval\.\n.*succeeded\./s);
     expect(await ended).toMatchObject({ status: 0, body });
     expect(await listRuns(id)).toHaveLength(1);
   });

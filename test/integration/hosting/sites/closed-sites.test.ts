@@ -82,7 +82,7 @@ test("a new WordPress is closed before it goes live, until its button is pressed
   const [privateLink, key = ""] = findLink(text);
   expect(data).toMatchObject({ isClosed: true, privateLink });
   expect(await askLink("blog")).toBe(privateLink);
-  expect(plan?.summary).toContain("Only its private link leads in");
+  expect(plan?.summary).toContain("it can be reached only through its private link");
   expect(JSON.stringify(plan)).not.toContain(key);
 
   const opened = await succeed(next.find(({ label }) => label === "Open blog to everybody")?.command ?? "");

@@ -50,10 +50,10 @@ test("a release that needs Apache gets it after a question, before its code runs
   const done = await harness.type("/site deploy demo shop htaccess");
   expect(done.asked[1]).toMatchObject({
     text: expect.stringContaining(line),
-    question: { text: expect.stringContaining("Give shop Apache") },
+    question: { text: expect.stringContaining("Switch shop to Apache") },
   });
   expect(await harness.readRisk(done.runId)).toBe("outage");
-  expect(done.result).toMatchObject({ ok: true, text: expect.stringContaining("shop has Apache now") });
+  expect(done.result).toMatchObject({ ok: true, text: expect.stringContaining("shop now uses Apache") });
   const order = ["Check the .htaccess files", "Test shop with Apache on web2", "Run php migrate.php"];
   expect([...new Set(titles(done))].filter((title) => order.includes(title))).toEqual(order);
   expect([harness.script().failed, await readServer()]).toEqual([[], "apache"]);
@@ -112,7 +112,7 @@ test("a live release that fails with Apache is named, with the way around it", a
 
 test.each([
   ["plain", "run /site change demo plain server=apache", "nginx"],
-  ["fixed", "give fixed “server: apache” in nonet.yaml", undefined],
+  ["fixed", "set “server: apache” for fixed in nonet.yaml", undefined],
 ])("%s keeps nginx, and the result names the lines and the way to Apache", async (name, way, server) => {
   const { asked, result } = await harness.type(`/site deploy demo ${name} htaccess`);
   expect([asked.length, result.ok, (await findSite(name))?.server]).toEqual([1, true, server]);
@@ -129,7 +129,7 @@ test("a site that is added with such a repository gets Apache", async () => {
 test("a scheduled deploy asks nobody, and its plan warns of that", async () => {
   harness.script().facts = { "unfollowed lines": rules["unfollowed in release"] };
   const runId = await harness.schedule("/site deploy demo shop htaccess in 2h");
-  expect((await harness.readPlan(runId))?.warnings).toEqual([expect.stringContaining("it is not deployed")]);
+  expect((await harness.readPlan(runId))?.warnings).toEqual([expect.stringContaining("it will not be deployed")]);
   await harness.close();
   harness.passTime(2 * 3600_000);
   await harness.reopen();

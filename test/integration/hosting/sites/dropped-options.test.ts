@@ -55,6 +55,6 @@ test("a build warns once of a list in nonet.yaml that replaces the application's
   await harness.close();
   await harness.reopen((blueprint) => Blueprint.parse({ ...blueprint, sites: [blog, ...added] }));
   const build = async () => (await harness.readPlan((await harness.type("/cluster build demo")).runId))?.warnings ?? [];
-  expect(await build()).toEqual([expect.stringMatching(/^The “cron” of lacks replaces .*"wp-cron\.php"/)]);
+  expect(await build()).toEqual([expect.stringMatching(/^The “cron” setting of lacks replaces .*"wp-cron\.php"/)]);
   expect(await build()).toEqual([]);
 });

@@ -16,7 +16,7 @@ test("a pause without an end stops the jobs, workers and events of its site alon
   harness.script().facts = { "enabled events": events };
   const { asked, result } = await harness.type("/site pause demo shop forever Please contact the agency.");
   expect(asked[0]?.question?.text).toContain("Stops its cron jobs, workers and database events.");
-  expect(result).toMatchObject({ ok: true, verdict: "shop is paused without an end", data: { until: null } });
+  expect(result).toMatchObject({ ok: true, verdict: "shop is paused indefinitely", data: { until: null } });
   const listJobChanges = () =>
     harness.script().changes.flatMap((line) => (line.startsWith("lb") ? [] : line.replace(/\d /, " ")));
   expect(listJobChanges()).toEqual([
@@ -28,7 +28,7 @@ test("a pause without an end stops the jobs, workers and events of its site alon
   ]);
 
   const status = (await harness.type("/site status demo")).result;
-  expect([status.ok, JSON.stringify(status)]).toEqual([true, expect.stringContaining("shop is paused without an end")]);
+  expect([status.ok, JSON.stringify(status)]).toEqual([true, expect.stringContaining("shop is paused indefinitely")]);
   expect((await harness.type("/cluster plan demo")).result.data).toMatchObject({ changes: 0 });
   const timed = await harness.type("/site pause demo shop 1h Moving");
   expect(await harness.readFailure(timed.runId)).toMatchObject({ code: "paused_without_end" });

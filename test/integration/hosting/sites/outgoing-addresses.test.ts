@@ -14,7 +14,7 @@ async function expectListed(...webs: string[]): Promise<void> {
   const all = [...addresses.map(({ ipv4 }) => ipv4[0]), ...addresses.map(({ ipv6 }) => ipv6.replace("/128", ""))];
   for (const command of ["/site status demo", "/site status demo shop"]) {
     const { result } = await harness.type(command);
-    expect(result.text?.split("\n")).toContain(`Calls to other services come from: ${all.join(", ")}`);
+    expect(result.text?.split("\n")).toContain(`Outgoing connections to other services come from: ${all.join(", ")}`);
   }
 }
 
@@ -32,8 +32,8 @@ test(
     expect(await readQuestions("/cluster scale demo web 3")).toContain("will come from new addresses, those of web3.");
     await expectListed("web1", "web2", "web3");
     expect(await readQuestions("/cluster scale demo web 2")).toContain("no longer come from the addresses of web3.");
-    expect(await readQuestions("/node replace demo web2")).not.toContain("Calls of the sites");
+    expect(await readQuestions("/node replace demo web2")).not.toContain("Outgoing requests from the sites");
     await expectListed("web1", "web2");
-    expect(await readQuestions("/cluster destroy demo")).not.toContain("Calls of the sites");
+    expect(await readQuestions("/cluster destroy demo")).not.toContain("Outgoing requests from the sites");
   },
 );

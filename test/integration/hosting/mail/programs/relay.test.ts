@@ -67,7 +67,7 @@ describe.runIf(canRun)("the way to the relay", () => {
       const reply = (service.disabledLoginReply ?? service.wrongPasswordReply).replaceAll("\r", "");
       relay.setService(name);
       await expect.poll(() => web.read(queuedMails("shop"))).toMatchObject([{ state: "waiting", reply }]);
-      expect(explainRefusal(await web.refusal())).toContain("refuses the user or the password");
+      expect(explainRefusal(await web.refusal())).toContain("rejects the user name or the password");
     }
     relay.setService("microsoft365");
     relay.setPassword(rightPassword);
