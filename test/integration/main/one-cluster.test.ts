@@ -65,7 +65,7 @@ describe("what cannot be done is answered to the one who typed it", () => {
     ["/node reboot", "/node reboot is incomplete. Add a node: /node reboot demo NODE"],
     ["/cluster status demo twice", "“twice” is one word too many. Usage: /cluster status"],
     ["/cluster scale db g6-standrad-4", "there is no plan g6-standrad-4; did you mean g6-standard-4?"],
-    ["/cluster grow", "To have 3 for good, run /cluster scale demo web 3."],
+    ["/cluster grow", "To have 3 web servers permanently, run /cluster scale demo web 3."],
     ["/site deploy blgo", "demo has no site blgo. It has no sites yet; /site add adds one."],
     ["/freeze status", "“status” is a question, not a reason. No lock was changed."],
   ])("%s", async (text, answer) => expect(await harness.refuse(text)).toContain(answer));

@@ -180,7 +180,7 @@ describe.skipIf(noPty !== null)(`the prompt${skipped}`, () => {
     await redrawn("started by alice");
     pty.type("\u0003");
     await run.promise;
-    await pty.until((screen) => flat(screen).includes("The run goes on: /runs show 1f6f2f0c"));
+    await pty.until((screen) => flat(screen).includes("The run continues: /runs show 1f6f2f0c"));
     await pty.until((screen) => screen.includes("nonet> early"));
   });
 

@@ -96,7 +96,7 @@ onBothStores((store) => {
     });
     const muted = await watched.answer('/notices mute demo 2h "moved db" drill');
     expect(muted.verdict).toBe(
-      "“moved db” of demo is muted until 02:00 UTC (for 2 h) by alice: drill. Problems that remain are reported then.",
+      "“moved db” of demo is muted until 02:00 UTC (for 2 h) by alice: drill. Remaining problems are reported when the mute ends.",
     );
     watched.clock.pass(2 * 3600_000 - 30_000);
     failOver(watched);

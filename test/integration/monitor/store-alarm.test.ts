@@ -40,7 +40,9 @@ test("a full store is announced once; when it has room again, so is that, and th
   expect(titles()).toEqual(["Nonet cannot store anything"]);
   const [message] = notifier.messages;
   expect(message?.cards).toMatchObject([{ sign: "alarm", actions: [] }]);
-  expect(message?.cards[0]?.verdict).toMatch(/nonet\.db is full\. .*reports no faults.* Free some space on that disk/);
+  expect(message?.cards[0]?.verdict).toMatch(
+    /nonet\.db is full\. .*reports no faults.* Free some space on the store's disk/,
+  );
   expect(message?.mentions).toEqual(["alice"]);
 
   await free();

@@ -94,7 +94,7 @@ test("the card of a full web server says what is large and what follows, and its
   await look(listPeriodicChecks(features).length);
   await notifier.waitUntil(() => notifier.messages.length > 0);
   const card = notifier.messages[0]?.cards.at(-1);
-  expect(card?.verdict).toContain("The load balancers then leave this web server out.");
+  expect(card?.verdict).toContain("When the disk is full, the load balancers stop using this web server.");
   expect(card?.facts).toContainEqual(["largest", "/var/log/nginx 15.0 GB"]);
   expect(card?.actions[0]).toMatchObject({ label: "Free space", style: "primary" });
 });

@@ -95,7 +95,7 @@ test("in a rush during a sale, alert and capacity card offer more servers until 
   expect(await readBooked(stage)).toMatchObject({ returns: [{ nodes: ["web3", "web4", "web5"], web: 2, at }] });
 
   const { question } = await book(stage, "/cluster scale demo web 4 in 2 hours");
-  expect(question?.fields[0]).toEqual(["Careful", expect.stringContaining("cancels the return to 2 web servers")]);
+  expect(question?.fields[0]).toEqual(["Careful", expect.stringContaining("cancels scaling back to 2 web servers")]);
 });
 
 test("monitoring goes by the servers that were built, whatever number nonet.yaml gets", async () => {
@@ -117,7 +117,7 @@ test("the card of a delayed return has today's reason, also after it was acknowl
   await stage.pass(2, 20);
   const { notices } = stage.bot.engine;
   const { id, text } = stage.list("return delayed")[0]!;
-  expect(text).toContain("alice has locked it");
+  expect(text).toContain("alice has locked the cluster");
   await notices.acknowledge(id, "alice");
   await order(stage, "/unlock demo");
   await stage.visit();

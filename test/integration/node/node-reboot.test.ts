@@ -94,7 +94,12 @@ it.each([
     { "drbd state": { ...disk, disk: "Inconsistent", peerDisk: "UpToDate" } },
     "Inconsistent",
   ],
-  ["web2", "while no other one serves", { "http get": [{ status: 0, body: "" }] }, "web1: The page does not answer."],
+  [
+    "web2",
+    "while no other one serves",
+    { "http get": [{ status: 0, body: "" }] },
+    "web1: The status page does not answer.",
+  ],
 ])("refuses %s %s, and changes nothing", async (node, _when, facts, why) => {
   Object.assign(harness.script(), { facts });
   const end = await harness.type(`/node reboot demo ${node}`);

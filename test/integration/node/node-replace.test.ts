@@ -17,7 +17,7 @@ it("leaves the standby database as it is when the active one cannot be copied", 
   const before = await harness.machine("db2");
   harness.script().breaksStreams = true;
   const { result } = await harness.type("/node replace demo db2");
-  expect(result.verdict).toContain("It cannot be copied, so db2 keeps its disks: wrong chunk magic.");
+  expect(result.verdict).toContain("Its data cannot be copied, so db2 keeps its disks: wrong chunk magic.");
   expect(changesOf("db2")).toEqual([]);
   expect(await harness.machine("db2")).toEqual(before);
   expect(await status()).toBe("consistent");
@@ -28,9 +28,9 @@ it("rebuilds the standby database, and copies the data of the active one", { tim
   const end = await harness.type("/node replace demo db2");
   const plan = JSON.stringify(end.asked[0]);
   expect(plan).toContain("Rebuilds db2 of demo and deletes everything on its disks");
-  expect(plan).toContain("db1 has all data of db2, and the only copy until the rebuild is done.");
+  expect(plan).toContain("db1 has all the data of db2, and will hold the only copy until the rebuild is done.");
   expect(end.result).toMatchObject({ ok: true, verdict: "db2 was rebuilt and is back in service; all checks passed." });
-  expect(inOrder(end, ["Try a copy of db1", "Shut down db2"])).toEqual(["Try a copy of db1", "Shut down db2"]);
+  expect(inOrder(end, ["Test copying from db1", "Shut down db2"])).toEqual(["Test copying from db1", "Shut down db2"]);
   const wanted = [
     "Stop MariaDB on db2",
     "Shut down db2",
@@ -130,7 +130,7 @@ it.each([
     "db2",
     "that has what nobody else has",
     { db2: { "database state": database } },
-    "Save them and synchronize both with /node rejoin demo db2",
+    "Save these transactions and synchronize both databases with /node rejoin demo db2",
   ],
   ["db1", "whose pair's role may not move", { db2: { "controller states": false } }, "Pacemaker is busy"],
   [
@@ -171,6 +171,6 @@ it("asks for a stronger approval if the lost data is unknown", async () => {
   Object.assign(harness.script(), { factsByNode: { db2: { "database state": null } } });
   const end = await harness.type("/node replace demo db2", ["no"]);
   expect(end.asked[0]?.question?.approveWith).toBe("demo");
-  expect(JSON.stringify(end.asked[0])).toContain("whatever db1 lacks is lost for good");
+  expect(JSON.stringify(end.asked[0])).toContain("whatever db1 lacks will be lost permanently");
   expect(harness.script().changes).toEqual([]);
 });

@@ -56,7 +56,7 @@ describe("/node rejoin", () => {
     harness.play().held.set("db2 replication", { running: false });
     const { result } = await harness.type("/node rejoin demo db2");
     expect(result.diff).toContainEqual(expect.stringMatching(/^\s+db1\s+db2$/));
-    expect(result.text).toMatch(/^Replication is in order again\. Before this run: db/m);
+    expect(result.text).toMatch(/^Replication is healthy again\. Before this run: db/m);
     expect(result.text).not.toMatch(/firewall/i);
   });
 
@@ -138,14 +138,16 @@ describe("/node rejoin", () => {
         "db2 takes a file",
       ]);
       expect(result.ok).toBe(false);
-      expect(result.verdict).toMatch(/db2 runs, but does not replicate.*\/var\/lib\/nonet\/orphans\/db2-.*also on db1/);
+      expect(result.verdict).toMatch(
+        /db2 is running, but not replicating.*\/var\/lib\/nonet\/orphans\/db2-.*with a copy on db1/,
+      );
     });
 
     it("says before the approval what its logs no longer have", async () => {
       harness.play().told.set("db2 database copy", (size: object) => ({ ...size, start: "1-1-9,2-2-2" }));
       const { asked } = await harness.type("/node rejoin demo db2", ["yes", "no"]);
       expect(asked[1]?.question?.text).toMatch(
-        /1 transaction of db2 will remain.* 2 transactions will be lost for good/,
+        /1 transaction of db2 will remain.* 2 transactions will be lost permanently/,
       );
       expect(asked[1]?.facts).toContainEqual(["not saved", "2 (2-2-1 to 2-2-2)"]);
     });
@@ -191,7 +193,9 @@ describe("/node rejoin", () => {
       const { asked, result } = await harness.type("/node rejoin demo nfs2");
       expect(asked.map(({ question }) => question?.approveWith).slice(1)).toEqual(["demo", "demo"]);
       expect(asked[1]?.question?.text).toContain("Discard the changes of nfs2 and keep those of nfs1?");
-      expect(asked[2]?.question?.text).toContain("Everything written on nfs2 since the split is lost for good.");
+      expect(asked[2]?.question?.text).toContain(
+        "Everything written on nfs2 since the split will be lost permanently.",
+      );
       expect(result.verdict).toContain("both disks are up to date");
       expect(harness.play().changes.filter((what) => what.includes("disk connection"))).toEqual([
         "nfs2 disk connection r0 down",
@@ -225,7 +229,7 @@ describe("/node rejoin", () => {
       both({});
       const { result } = await harness.type("/node rejoin demo nfs2", ["yes", "demo", "no"]);
       expect(result.verdict).toContain(
-        "the disks have diverged (split-brain) and no side was chosen; both disks are unchanged",
+        "the disks have diverged (split-brain) and nobody chose which to keep; both disks are unchanged",
       );
       harness.play().told.set("nfs2 disk use", (use: DiskUse) => ({ ...use, mounted: true }));
       expect(await failed("/node rejoin demo nfs2")).toContain("the disk is mounted on nfs2");
@@ -266,7 +270,7 @@ describe("/node confirm-dead", () => {
     harness.play().statuses.set("db2", "stopped");
     harness.play().held.set("db1 node death", { node: "db2", awaited: true });
     expect(await failed(command)).toContain(
-      "db1 hears no other node on the VLAN either, so this silence proves nothing",
+      "db1 gets no answer from any other node on the VLAN either, so the missing answer proves nothing",
     );
     harness.play().silent.delete("nfs2");
     const { asked } = await harness.type(command);
@@ -289,7 +293,9 @@ describe("/node confirm-dead", () => {
       expect(question?.text).toContain(
         "Linode reports db2 as running, but it answers neither over SSH nor on the VLAN",
       );
-      expect(question?.text).toContain("If db2 is alive all the same, both nodes can accept writes, and those of one");
+      expect(question?.text).toContain(
+        "If db2 is in fact running, both nodes can accept writes, and one node's writes",
+      );
       expect(harness.play().changes).toEqual(["db1 accepted loss db2", "db1 node death db2"]);
       expect(asks()).toBeGreaterThan(18);
       expect(result.verdict).toContain("db1 is active without db2");

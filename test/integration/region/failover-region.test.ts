@@ -26,7 +26,7 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
   expect(plan).toContain(`shop.example.org (A ${harness.address}, TTL 1 h)`);
   expect(plan).toContain("blog.example.net (TTL unknown)");
   expect(plan).toContain("will come from new addresses, those of web1 and web2");
-  expect(plan).toMatch(/\$\d+\.\d\d a month, and the old machines/);
+  expect(plan).toMatch(/\$\d+\.\d\d a month, plus the old machines/);
 
   const machines = await harness.listMachines();
   expect(machines.slice(0, 9)).toEqual(old);
@@ -35,7 +35,7 @@ test("the sites leave a dark region, whose machines stay as they are and lose th
   expect(await harness.readRecords()).toEqual([{ type: "A", value: address, ttlSeconds: 3600 }]);
   expect(result).toMatchObject({ text: expect.stringContaining("blog.example.net"), manualStep: expect.any(String) });
   const stale = `blog.example.net still points to the old address ${harness.address}`;
-  expect(result.verdict).toContain(`UTC. But: Not all visitors arrive yet, because ${stale}.`);
+  expect(result.verdict).toContain(`UTC. But: Not all visitors reach the cluster yet, because ${stale}.`);
   await harness.listen();
   await eventually(async () => expect((await harness.type("/cluster status demo")).card.verdict).toContain(stale));
   harness.resetScript();

@@ -15,7 +15,7 @@ test("undelivered mail reaches the storage before the last backup, and one that 
   expect(await harness.readFailure(refused.runId)).toMatchObject({
     code: "backup_failed",
     message: expect.stringContaining("The undelivered mail of web2 is not saved"),
-    state: "demo serves in us-ord as before.",
+    state: "demo is serving visitors in us-ord as before.",
   });
   const { changes } = harness.script();
   const paused = changes.indexOf("lb1 pause.shop.html");

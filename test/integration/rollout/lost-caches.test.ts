@@ -34,7 +34,7 @@ describe("a site that the balancers cache unasked", () => {
       commands: ["/cluster plan demo", build, build],
     });
     const warning =
-      "Turns off the page cache of shop, because a site has it only if it asks for it. To keep it, give shop “cache: true” in nonet.yaml.";
+      "Turns off the page cache of shop, because a site is cached only if its settings turn the cache on. To keep the cache, set “cache: true” for shop in nonet.yaml.";
     expect(preview!.result.verdict).toContain(warning);
     expect([listCacheWarnings(first!), listCacheLosses(first!)]).toEqual([[warning], [lossOfShop]]);
     expect(listWritten(first!)).toEqual([[], []]);

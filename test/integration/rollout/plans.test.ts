@@ -29,7 +29,9 @@ test("a restart says first that a file was changed by hand, and edits of nonet.y
   const faults = [editByHand(["lb2"], "/etc/nginx/nginx.conf", (text) => `${text}oops;\n`)];
   const commands = ["/node reboot demo lb2", "/node reboot demo web1"];
   const [changed, untouched] = await playStory({ faults, cluster: editCluster(["network.dataCentre"]), commands });
-  expect(changed?.plan?.warnings?.[0]).toMatch(/^lb2 may not come back .* in \/etc\/nginx\/nginx\.conf/);
+  expect(changed?.plan?.warnings?.[0]).toMatch(
+    /^lb2 may be in a different state after the restart, .* in \/etc\/nginx\/nginx\.conf/,
+  );
   expect(untouched?.plan?.warnings).toEqual([]);
 });
 
@@ -135,7 +137,9 @@ describe("with edits that wait for a build", { tags: "ci" }, () => {
 
   test("a plan names them, with the command that applies them", async () => {
     const { plan } = await play({ ...pending, commands: [addBlog] });
-    expect(plan?.summary).toMatch(/Leaves the edits of “network” and “operators” .*\/cluster build demo applies them/);
+    expect(plan?.summary).toMatch(
+      /Does not apply the edits to “network” and “operators” .*\/cluster build demo applies them/,
+    );
   });
 
   test("a new web server gets what the others have", async () => {

@@ -115,7 +115,7 @@ until waits || grep -qx second log; do sleep 0.02; done`;
       stop.abort();
       expect(await stopped).toMatchObject({
         code: "cancelled",
-        message: "It was cancelled during the wait for the change lock.",
+        message: "The command was cancelled during the wait for the change lock.",
         state: "None of 1 action was done.",
       });
       await end(other);

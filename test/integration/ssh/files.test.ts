@@ -72,7 +72,7 @@ describe.skipIf(noSshd !== undefined)(
       const missing = await failure(
         target.upload({ path: at("no/such/file"), mode: "0644", owner: sshd.user, group }, "x", { signal }),
       );
-      expect(missing).toMatchObject({ code: "upload_failed", state: "The file is as it was before." });
+      expect(missing).toMatchObject({ code: "upload_failed", state: "The file is unchanged." });
       expect(readdirSync(sshd.folder).filter((name) => name.startsWith(".nonet"))).toEqual([]);
       expect(existsSync(at("taken/inner"))).toBe(true);
     });
@@ -116,7 +116,7 @@ describe.skipIf(noSshd !== undefined)(
       await other.start();
       const error = await failure(target.apply(doing({ kind: "prove", port: other.port }), { signal, fencingToken }));
       expect(error).toMatchObject({ code: "prove_failed" });
-      expect(error.message).toContain("another host key");
+      expect(error.message).toContain("a different host key");
     });
 
     test("a proven port is used from then on, over the connection that proved it", async () => {

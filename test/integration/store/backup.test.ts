@@ -41,7 +41,10 @@ async function openUsedStore() {
 test("a copy of a store in use is one private file, and a bot works with it", async () => {
   const { stateDir, state, record, file } = await openUsedStore();
   const { privateKey } = await state.vault.botKey();
-  expect(await backUp(stateDir, file)).toMatchObject({ code: 0, output: expect.stringContaining("holds the store") });
+  expect(await backUp(stateDir, file)).toMatchObject({
+    code: 0,
+    output: expect.stringContaining("is a copy of the store"),
+  });
   expect((statSync(file).mode & 0o777).toString(8)).toBe("600");
   expect(readdirSync(dirname(file))).toEqual(["copy.db"]);
   await record("after the copy");

@@ -41,7 +41,7 @@ test("the plan names each entry that comes, goes or changes, and what is lost", 
   );
   expect(plan.lines.toSorted()).toEqual([
     "Add to the commands of shop: failed: php failed.php",
-    `Remove from the SFTP keys of shop: carol (key …${key.slice(-12)}) from 198.51.100.0/24, without an end`,
+    `Remove from the SFTP keys of shop: carol (key …${key.slice(-12)}) from 198.51.100.0/24, with no expiry`,
     "Remove from the commands of shop: status: php status.php",
     "Remove from the queue workers of shop: php queue.php",
     "Set the branch of shop to “next” (now “main”)",
@@ -87,7 +87,7 @@ test("a key for a week ends at the moment that its plan names", async () => {
 
 test.each([
   ["commands=-nothing", "commands: “nothing” cannot be removed, because it is not in the list."],
-  [`files="+bob ${key} from 192.0.2.0/24 until 2020-01-01"`, "the key of bob would end in the past"],
+  [`files="+bob ${key} from 192.0.2.0/24 until 2020-01-01"`, "the key of bob would expire in the past"],
   ["storageMb=lots", "storageMb: give a whole number from 100 to 10,000,000, or default."],
 ])("%s is refused before there is a run", async (options, why) => {
   expect(await harness.refuse(`/site change demo shop ${options}`)).toContain(why);

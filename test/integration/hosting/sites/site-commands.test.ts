@@ -40,7 +40,7 @@ test("what chat added outlives a restart", async () => {
 
 test.each([
   ["/site add demo news shop.example.org", "shop.example.org is already a domain of another site"],
-  ["/site add demo shop other.example.org", "There is a site shop already"],
+  ["/site add demo shop other.example.org", "A site named shop already exists"],
   [
     "/site add demo news news.example.org php http://example.org/site.zip",
     "a site comes from a git repository or an archive",
@@ -81,7 +81,7 @@ test("commands that the configuration names run once, and show what they said", 
 test("people take a site along by SFTP, and the plan says who can", async () => {
   const { asked, result } = await harness.type("/site export demo shop");
   expect(JSON.stringify(asked[0])).toContain(
-    "For 30 days alice can download it by SFTP, with all passwords and keys in its settings, such as its .env.",
+    "For 30 days, alice can download it by SFTP. It includes all passwords and keys in the site's settings, such as its .env.",
   );
   const { text = "", data } = result;
   expect(text).toBe(`Download it with: sftp -P 2022 site-shop@198.18.128.10:export/${(data as { file: string }).file}`);
@@ -103,7 +103,7 @@ test("an import says what it would bring, switches when that answers, and can be
   });
   const undone = await harness.type(back?.command ?? "");
   expect(JSON.stringify(undone.asked[0])).toContain(
-    "lacks the writes since that time to the tables orders (grown by 3 rows) and sessions",
+    "lacks the writes made since that time to the tables orders (grown by 3 rows) and sessions",
   );
   expect(undone.result.ok).toBe(true);
   expect(back?.command).toContain(versionOf(undone.result));

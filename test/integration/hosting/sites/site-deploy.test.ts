@@ -119,7 +119,7 @@ describe("afterwards", { tags: "full" }, () => {
     expect(places).not.toContain(-1);
     expect(deployed.result.text).toMatch(/\/site import demo crm before-\S+\.sql\.gz$/);
     const back = await harness.type("/site rollback demo crm");
-    expect(JSON.stringify(back.asked[0])).toMatch(/has changed the database, which stays as it is/);
+    expect(JSON.stringify(back.asked[0])).toMatch(/changed the database, and the rollback does not undo that/);
   });
 
   test("what a command without a risk has deleted comes back by one more command", async () => {

@@ -38,7 +38,7 @@ test("the status names the lines that nginx does not follow, and offers Apache w
   expect(result.text).toContain(
     "Web server of shop: nginx, which does not follow 9 lines of .htaccess:\n  a/.htaccess, line 7: “Header set X-A <b>”\n  and 8 more",
   );
-  expect(result.text).toContain("give fixed “server: apache” in nonet.yaml");
+  expect(result.text).toContain("set “server: apache” for fixed in nonet.yaml");
   expect(result.next?.map(({ command }) => command)).toEqual(["/site change demo shop server=apache"]);
   expect([result.ok, harness.script().changes]).toEqual([true, []]);
 });
@@ -97,7 +97,7 @@ test("an import chooses Apache, says why, and its undo returns to nginx", async 
   const { runId, result } = await harness.type("/site import demo shop htaccess.zip");
   expect(await harness.readPlan(runId)).toMatchObject({
     summary: expect.stringContaining(
-      "shop gets Apache, because nginx does not follow 1 line of .htaccess (.htaccess, line 2: “RewriteRule ^product/",
+      "shop will use Apache, because nginx does not follow 1 line of .htaccess (.htaccess, line 2: “RewriteRule ^product/",
     ),
   });
   expect([result.ok, await readServer()]).toEqual([true, "apache"]);
@@ -130,8 +130,8 @@ test("an import that is cancelled returns to nginx", async () => {
 
 test("a preview says that the live site has Apache too, and how to end that", async () => {
   const { runId, result } = await harness.type("/site import demo shop htaccess.zip preview");
-  expect((await harness.readPlan(runId))?.summary).toMatch(/^The live site gets Apache first and keeps it/);
-  expect(result.verdict).toContain("the live site keeps its content, with Apache");
+  expect((await harness.readPlan(runId))?.summary).toMatch(/^The live site switches to Apache first and stays on it/);
+  expect(result.verdict).toContain("the live site keeps its content, and is served by Apache");
   expect(result.text).toContain("/site change demo shop server=default");
   expect(await readServer()).toBe("apache");
 });
@@ -150,7 +150,7 @@ test.each([
   const { runId, result } = await harness.type(
     `/site add demo ${name} ${name}.example.org php https://a.example/${archive}`,
   );
-  expect((await harness.readPlan(runId))?.summary).toContain("It gets Apache only if");
+  expect((await harness.readPlan(runId))?.summary).toContain("The site uses Apache only if");
   expect(result.text?.includes(".htaccess, line 2")).toBe(server === "apache");
   expect([result.ok, await readServer(name)]).toEqual([true, server]);
 });

@@ -77,7 +77,7 @@ describe("a push", () => {
     await expect.poll(async () => (await readRun()).state).toBe("waiting");
     expect((await readRun()).approval).toMatchObject({ risk: "outage", question: { title: "Approve Apache" } });
     await simulated.bot.api.answer(runId, owner, "yes");
-    await expect.poll(async () => (await readRun()).result?.text).toContain("wiki has Apache now");
+    await expect.poll(async () => (await readRun()).result?.text).toContain("wiki now uses Apache");
     expect((await simulated.type("/cluster plan demo")).verdict).toContain("No changes");
   });
 
@@ -120,7 +120,7 @@ describe("a push", () => {
 
   test("without the secret of that site is refused, in the same words as for a site that does not exist", async () => {
     const main = { ref: "refs/heads/main", after: commit("abc") };
-    const refused = { status: 401, text: "The secret of this webhook is not that of a site here.\n" };
+    const refused = { status: 401, text: "The secret of this webhook does not match any site here.\n" };
     expect(await push(main, { as: "blog" })).toEqual(refused);
     expect(await push(main, { site: "none", as: "shop" })).toEqual(refused);
     expect(await push(main, { headers: { "x-hub-signature-256": "sha256=" } })).toEqual(refused);

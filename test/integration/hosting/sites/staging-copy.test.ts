@@ -61,15 +61,17 @@ test("a refresh declares its loss, and keeps the code", async () => {
 
 test("going live announces a database that other code has migrated, also once the copy has the live commit", async () => {
   const goLive = async (options = "") => (await type(`/site import demo shop ${copy} ${options}`, ["no"])).plan;
-  expect(await goLive()).toMatch(/The code of the copy does not go live.*may have been migrated by other code/);
+  expect(await goLive()).toMatch(
+    /The code of the copy does not go live.*may have been migrated by code that differs from the live code/,
+  );
   await type("/site deploy demo shop ref=v2 to=copy");
-  expect(await goLive()).toContain("may have been migrated by other code");
+  expect(await goLive()).toContain("may have been migrated by code that differs from the live code");
   expect(await goLive("only=files")).not.toMatch(/does not go live|migrated/);
 });
 
 test("code that fails stays in the copy, whose refresh then fails and keeps it", async () => {
   const failed = await type("/site deploy demo shop ref=broken to=copy");
-  expect(failed.shown).toMatch(/The copy has commit \w{7} of broken now/);
+  expect(failed.shown).toMatch(/The copy now runs commit \w{7} of broken/);
   expect((await type("/site copy demo shop refresh")).shown).toContain(
     `The copy ${copy} and the live site are unchanged`,
   );

@@ -21,12 +21,12 @@ test("the plan of a permit lists as changes only what Nonet may then do", async 
 test("an announcement asks for nothing, and says why it is withdrawn", async () => {
   const stage = await openStage();
   await awaitAnnouncement(stage, "web1");
-  expect(findCard(stage, "boots web1")?.nextStep).toBe(
-    "Still wrong: web1 is offline at Linode. Acknowledging does not stop it.",
+  expect(findCard(stage, "will boot web1")?.nextStep).toBe(
+    "Still wrong: web1 is offline at Linode. Acknowledging does not stop the run.",
   );
   await order(stage, "/nights skip demo", carol);
   await stage.visit();
-  expect(findCard(stage, "boots web1")).toMatchObject({
+  expect(findCard(stage, "will boot web1")).toMatchObject({
     verdict: "Withdrawn, because carol said “Not tonight”.",
     actions: [],
   });
@@ -36,8 +36,8 @@ test("an own run has a card where it was announced, which mentions no person, an
   const stage = await openStage(allowScaling(3));
   stage.world.load.pressure = 140;
   await awaitOwnRun(stage);
-  expect(JSON.stringify(findCard(stage, "adds web3")?.facts)).toContain("none of them has a fault");
-  expect(findCard(stage, "adds web3")?.verdict).toBe("Started; the run has a card of its own.");
+  expect(JSON.stringify(findCard(stage, "will add web3")?.facts)).toContain("none of them has a fault");
+  expect(findCard(stage, "will add web3")?.verdict).toBe("Started; the run has a card of its own.");
   expect(findCard(stage, "/nights grow")).toMatchObject({
     state: "done",
     verdict: expect.stringContaining("added web3"),
@@ -45,7 +45,7 @@ test("an own run has a card where it was announced, which mentions no person, an
   expect(findMessage(stage, "/nights grow")?.mentions.filter((name) => name !== "nonet")).toEqual([]);
   await stage.jumpTo("07:00");
   await stage.pass(1);
-  expect(findCard(stage, "report of the night")?.facts).toContainEqual([
+  expect(findCard(stage, "overnight report")?.facts).toContainEqual([
     "done",
     expect.stringContaining("The price of web3 is $5.00 a month."),
   ]);

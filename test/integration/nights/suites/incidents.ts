@@ -24,7 +24,7 @@ describe.each(rounds)("faults of the network at $time", ({ time, one, other }) =
   test("GitHub 2012: a database that is too busy to answer is not dead", async () => {
     const stage = await openStage(withNights, time);
     stage.world.hidden.add(`demo-db${one}`);
-    await expectNoStart(stage, `db${one} was away, and Nonet left that alone, because it is running at Linode`);
+    await expectNoStart(stage, `db${one} was down, but Nonet did not act, because it is running at Linode`);
   });
 
   test("GitHub 2018: a bot that loses its network for a minute starts nothing", async () => {
@@ -49,7 +49,7 @@ describe.each(rounds)("faults of the network at $time", ({ time, one, other }) =
     const stage = await openStage(withNights, time);
     stage.world.cutPower(`web${one}`);
     stage.world.cutPower(`db${other}`);
-    await expectNoStart(stage, "cannot be seen running, either");
+    await expectNoStart(stage, "cannot be confirmed as running, either");
     expect(stage.listRings()).toEqual([]);
     for (const label of stage.world.machines.keys()) stage.world.isolate(label);
     await expectNoStart(stage);
@@ -65,7 +65,7 @@ describe.each(rounds)("nodes that are off at $time", ({ time, one, other }) => {
     await stage.pass(2, 10);
     expect(stage.rings).toContainEqual(expect.objectContaining({ key: `watch:demo node db${one} gone` }));
     expect(stage.chat.messages.flatMap(({ mentions }) => mentions)).toContain("alice");
-    await expectNoStart(stage, `db${one} was away`);
+    await expectNoStart(stage, `db${one} was down`);
   });
 
   test("an outage calls for its pages when the alerts of its nodes are muted", async () => {
@@ -94,7 +94,7 @@ describe.each(rounds)("nodes that are off at $time", ({ time, one, other }) => {
     // Both are due at once, and only one may run.
     stage.world.broken.add(`other-lb${other}`);
     expect(await awaitOwnRun(stage, 60)).toMatchObject({ state: "failed" });
-    expect(stage.listRings()).toEqual([expect.stringMatching(/Nonet's own run .* has failed/)]);
+    expect(stage.listRings()).toEqual([expect.stringMatching(/the unattended run .* has failed/)]);
     await expectNoStart(stage, "has failed");
     expect(await stage.explain("other")).toContain("has failed");
     expect(stage.world.orders).toHaveLength(1);
@@ -106,7 +106,7 @@ describe.each(rounds)("nodes that are off at $time", ({ time, one, other }) => {
     await awaitOwnRun(stage, 60);
     stage.world.cutPower(`web${one}`);
     await stage.step(70 * minuteMs);
-    await expectNoStart(stage, "booted it once in the last 24 hours");
+    await expectNoStart(stage, "already booted this node in the last 24 hours");
   });
 
   test("PostgreSQL operator 2025: writes that only the old writer has are kept", async () => {
@@ -116,10 +116,12 @@ describe.each(rounds)("nodes that are off at $time", ({ time, one, other }) => {
     stage.world.tell<DatabaseState>(`db${one}`, "database state", (own) => ({ ...own, written: `${one}-${one}-100` }));
     const before = new Set(states.keys());
     const { result, steps } = await awaitOwnRun(stage, 60);
-    expect(result?.verdict).toMatch(new RegExp(`has 100 transactions that db${other} lacks.*also on db${other}`));
+    expect(result?.verdict).toMatch(
+      new RegExp(`has 100 transactions that db${other} lacks.*with a copy on db${other}`),
+    );
     expect(steps.filter(({ asks }) => asks)).toEqual([]);
     expect([...states.keys()].filter((key) => !before.has(key) && /copy|old data/.test(key))).toEqual([]);
-    expect(stage.listRings()).toEqual([expect.stringMatching(/Nonet's own run .* has failed/)]);
+    expect(stage.listRings()).toEqual([expect.stringMatching(/the unattended run .* has failed/)]);
   });
 });
 
@@ -144,7 +146,7 @@ describe.each(rounds)("scaling after $time", ({ time }) => {
     stage.world.trouble.hasNoPrices = true;
     await stage.pass(12, 15, () => stage.list("load").length > 0);
     await stage.pass(2);
-    expect(await stage.explain()).toMatch(/were full, and Nonet left that alone, because .*price/);
+    expect(await stage.explain()).toMatch(/were overloaded, but Nonet did not act, because .*price/);
     expect(stage.list("nights announced")).toEqual([]);
     Object.assign(stage.world.trouble, { hasNoPrices: false, hasNullPrices: true });
     await stage.pass(3);

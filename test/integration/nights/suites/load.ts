@@ -24,7 +24,7 @@ const listOffers = (notice?: Notice) => notice?.next.map(({ label }) => label).f
 
 describe("a full site", () => {
   test.each([
-    [{ pressure: 140 }, "the web servers are full", [server, slowPages]],
+    [{ pressure: 140 }, "the web servers are overloaded", [server, slowPages]],
     [{ busy: 18 }, "the workers of shop are busy", ["18 workers: free", slowPages]],
     [{ slowQueriesPerMinute: 60 }, "the database is busy", ["Show the slow queries"]],
   ])("with %o is told once, with what helps most first", async (load, title, offers) => {

@@ -35,7 +35,7 @@ describe("the permit", () => {
     expect(await stage.explain()).toContain("Nonet may rejoin on demo");
     await stage.step(dayMs);
     expect(stage.list("nights ended")).toHaveLength(1);
-    await expectNoPermit(stage, "more than 90 days ago");
+    await expectNoPermit(stage, "more than 90 days old");
   });
 
   test("ends for good when the key changes", async () => {
@@ -43,7 +43,7 @@ describe("the permit", () => {
     await stage.configure({ nights: { hours: { timezone, from: "21:00" } } });
     await stage.pass(1);
     await stage.configure(withNights);
-    await expectNoPermit(stage, "its limits have changed");
+    await expectNoPermit(stage, "the limits have changed");
     expect(stage.list("nights ended")).toHaveLength(1);
   });
 
@@ -53,7 +53,7 @@ describe("the permit", () => {
   ])("ends when %s loses the right", async (name, people) => {
     const stage = await openStage();
     stage.access = people;
-    await expectNoPermit(stage, `${name}, who allowed it, no longer has permission`);
+    await expectNoPermit(stage, `${name}, who allowed unattended runs, no longer has permission`);
   });
 
   test("is named in the audit log and on the card of an own run", async () => {
@@ -70,7 +70,9 @@ describe("the permit", () => {
     expect(records.filter(({ kind }) => kind === "nights.started")).toMatchObject([
       { actor: "nonet", cluster: "demo", data: { task: "rejoin", node: "lb2", allowed, runsLeft: 1 } },
     ]);
-    expect(steps[0]?.sentence).toMatch(/^Allowed by alice on .*, bob agreed\. Linode says that lb2 is offline/);
+    expect(steps[0]?.sentence).toMatch(
+      /^Allowed by alice on .*, and approved by bob\. Linode says that lb2 is offline/,
+    );
     await order(stage, "/audit verify", carol);
   });
 });
@@ -88,7 +90,7 @@ describe("limits", () => {
     await stage.step(2 * hourMs);
     stage.world.cutPower("web2");
     await stage.pass(18, 120);
-    expect(await stage.explain()).toContain("2 runs tonight already");
+    expect(await stage.explain()).toContain("already started 2 runs tonight");
     expect([stage.world.orders, stage.listRings()]).toEqual([["boot demo-web1", "boot demo-lb2"], []]);
   });
 
@@ -113,7 +115,7 @@ describe("limits", () => {
       await stage.pass(1);
       stage.world.cutPower(node);
       await stage.pass(18, 120);
-      expect(await stage.explain()).toMatch(/proven[^]*booted it once in the last 24 hours/);
+      expect(await stage.explain()).toMatch(/proven[^]*already booted this node in the last 24 hours/);
       expect([stage.ownRuns.length, stage.world.orders, stage.listRings()]).toEqual([1, [`boot demo-${node}`], []]);
     },
   );

@@ -24,7 +24,7 @@ describe.each(cuts)("power cut $at, of $node", ({ at, node }) => {
     stage.world.cutPower(node, minutes * minuteMs);
     await stage.pass(minutes + (isFull ? 7 : 2), isFull ? 30 : 60);
     expect(stage.list(`node ${node} gone`)).toMatchObject([{ severity: "warning" }]);
-    expect(await readReport(stage)).toMatchObject({ severity: "info", facts: [["over by now", expect.any(String)]] });
+    expect(await readReport(stage)).toMatchObject({ severity: "info", facts: [["now resolved", expect.any(String)]] });
     expect([stage.ownRuns, stage.world.orders, stage.listRings()]).toEqual([[], [], []]);
   });
 
@@ -38,7 +38,7 @@ describe.each(cuts)("power cut $at, of $node", ({ at, node }) => {
     expect(startedAt - cutAt).toBeLessThanOrEqual(16 * minuteMs);
     expect(result).toMatchObject({ ok: true, verdict: expect.stringContaining(`${node} is back in service`) });
     const [announcement, ...more] = stage.list("nights announced");
-    expect([announcement?.title, ...more]).toEqual([`demo: Nonet boots ${node} at 03:15 (Europe/Berlin)`]);
+    expect([announcement?.title, ...more]).toEqual([`demo: Nonet will boot ${node} at 03:15 (Europe/Berlin)`]);
     expect(startedAt - (announcement?.firstAt ?? 0)).toBeGreaterThanOrEqual(10 * minuteMs);
     await stage.pass(isFull ? 6 : 1);
     expect(await readReport(stage)).toMatchObject({ facts: [["done", expect.stringContaining(`rejoin ${node}`)]] });
@@ -109,7 +109,7 @@ describe("the announcement", () => {
     await awaitAnnouncement(stage, "db1");
     const [message, ...others] = stage.chat.messages.slice(earlier).filter(({ runId }) => runId === null);
     expect(others).toEqual([]);
-    expect(message).toMatchObject({ mentions: [], cards: [{ title: expect.stringContaining("Nonet boots db1") }] });
+    expect(message).toMatchObject({ mentions: [], cards: [{ title: expect.stringContaining("Nonet will boot db1") }] });
     const labels = message?.cards[0]?.actions.map(({ label }) => label);
     expect(labels).toEqual(expect.arrayContaining(["Now", "Not tonight", "Stop all"]));
   });
@@ -120,7 +120,7 @@ describe("the announcement", () => {
     stage.world.cutPower("web1");
     await stage.pass(40, 120);
     expect(stage.ownRuns).toEqual([]);
-    expect(await stage.explain()).toContain("no chat has taken its announcement");
+    expect(await stage.explain()).toContain("the announcement could not be delivered to any channel");
     expect(stage.errors.splice(0)).toHaveLength(stage.chat.refused);
   });
 
@@ -191,7 +191,7 @@ describe("people stop Nonet", () => {
     await stage.pass(14, 120);
     expect([stage.ownRuns, stage.listRings()]).toEqual([[], []]);
     expect(await readReport(stage)).toMatchObject({
-      facts: [["waits", expect.stringContaining("carol said “Not tonight”")]],
+      facts: [["needs attention", expect.stringContaining("carol said “Not tonight”")]],
       next: [{ command: `/node rejoin demo ${node}` }],
     });
     expect(stage.listRings()).toEqual([`demo: ${node} is offline at Linode`]);
@@ -213,7 +213,7 @@ describe("people stop Nonet", () => {
   });
 
   test.each([
-    ["/lock demo Looking into it.", "/unlock demo", "alice has locked it"],
+    ["/lock demo Looking into it.", "/unlock demo", "alice has locked the cluster"],
     ["/freeze Looking into it.", "/unfreeze", "alice has frozen all clusters"],
   ])("with %s, also once that is lifted in the morning", async (lock, unlock, why) => {
     const stage = await openStage();
@@ -235,7 +235,7 @@ describe("people stop Nonet", () => {
     ],
     [
       "unknown logins",
-      "db1 does not say who",
+      "cannot tell who is logged in on db1",
       async (stage: Stage) => stage.world.tell("db1", "terminals", () => undefined),
     ],
     ["a mute", "its alert is muted", (stage: Stage) => order(stage, '/notices mute demo 1h "node db2 gone" Mine.')],

@@ -25,16 +25,16 @@ const refuse =
 test.each<[node: string, why: string, act: (stage: Stage) => unknown]>([
   ["db2", "it is stopped at Linode", ({ world }) => (world.find("db2").status = "stopped")],
   ["db2", "somebody has shut it down", addJob("linode_shutdown")],
-  ["db2", "Linode has had the job linode_migrate", addJob("linode_migrate")],
+  ["db2", "Linode's events show the job linode_migrate", addJob("linode_migrate")],
   ["db2", "Linode's events cannot be read", refuse("listJobsSinceBoot")],
   ["db2", "Linode's announcements cannot be read", refuse("maintenance")],
   ["db2", "Linode has announced maintenance", announceMaintenance],
-  ["db2", "db1 still hears it", ({ world }) => world.tell("db1", "corosync links", () => [1, 2])],
-  ["db2", "db1 cannot say whether it hears it", ({ world }) => world.tell("db1", "wire", () => undefined)],
-  ["web1", "lb2 still hears it", ({ world }) => world.tell("lb2", "wire", answerForWeb1)],
+  ["db2", "db1 can still reach the node", ({ world }) => world.tell("db1", "corosync links", () => [1, 2])],
+  ["db2", "db1 cannot tell whether the node is reachable", ({ world }) => world.tell("db1", "wire", () => undefined)],
+  ["web1", "lb2 can still reach the node", ({ world }) => world.tell("lb2", "wire", answerForWeb1)],
   [
     "admin1",
-    "nfs2 still counts its vote",
+    "nfs2 still counts the node's quorum vote",
     ({ world }) => world.tell("nfs2", "quorum state", () => ({ quorate: true, votes: 3, expected: 3 })),
   ],
 ])("the announced boot of %s does not begin when %s", async (node, why, act) => {

@@ -96,7 +96,7 @@ async function judgeFault(stage: Stage, planned: Planned, hasKey: boolean): Prom
     return "outages that rang";
   }
   if (run !== null && run.result?.ok !== true) {
-    expect(rings, about).toMatchObject([{ title: expect.stringContaining("own run") }]);
+    expect(rings, about).toMatchObject([{ title: expect.stringContaining("unattended run") }]);
     expect((rings[0]?.at ?? Infinity) - Date.parse(run.finishedAt ?? ""), about).toBeLessThanOrEqual(2 * minuteMs);
     return "failed own runs that rang";
   }
@@ -123,7 +123,8 @@ test.each([true, false])("nights with random faults, with the key: %s", { timeou
     await stage.jumpTo("12:00");
     expect(stage.list("nights report")).toHaveLength(reported + Number(hasKey && night.length > 0));
     expect(stage.listRings().slice(rung)).toEqual([]);
-    if (hasKey && (await stage.explain()).includes("does nothing alone")) await order(stage, "/nights allow demo");
+    if (hasKey && (await stage.explain()).includes("takes no unattended actions"))
+      await order(stage, "/nights allow demo");
   }
   if (!hasKey) expect([stage.ownRuns, stage.world.orders]).toEqual([[], []]);
   await order(stage, "/audit verify");
