@@ -41,7 +41,7 @@ export async function* workingDay(): AsyncGenerator<object> {
         const begun = performance.now();
         const { verdict, text = "" } = await harness.answer(line);
         all.push(performance.now() - begun);
-        said = `${verdict} ${/^Partial.*/m.exec(text)?.[0] ?? ""}`.trim();
+        said = `${verdict} ${/^The search was stopped.*/m.exec(text)?.[0] ?? ""}`.trim();
       }
     }
     const [statusMs = 0, ms = 0] = [...took.values()].map((all) =>

@@ -138,7 +138,7 @@ async function playLife(stage: AccountStage): Promise<void> {
   const verdict = await runCommand(stage, "/cluster destroy demo");
   assert.deepEqual(account.listProperty(), before);
   assert.match(verdict, /backups are kept and still cost money/);
-  assert.doesNotMatch(verdict, /no more costs/);
+  assert.doesNotMatch(verdict, /no further costs/);
 }
 
 /** Rehearses a region failover, makes one, and deletes the retired machines. */

@@ -84,7 +84,7 @@ async function call(connection: PersistentConnection, request: NodeCall, options
   const job = { script: "", stdin: toPlainJson(request), keep: 16 * 1024 * 1024 };
   const { exit, stdout } = await connection.run(job, { signal, deadlineMs, silenceMs: deadlineMs });
   if (exit.kind !== "exit") {
-    const state = request.method === "apply" ? "It may have been done in part." : "Nothing was changed.";
+    const state = request.method === "apply" ? "The operation may be partly done." : "Nothing was changed.";
     throw scriptError(exit, { node, doing: request.method, state, output: "", secrets: [] });
   }
   const { value, failure } = JSON.parse(stdout) as { readonly value?: unknown; readonly failure?: Failure };

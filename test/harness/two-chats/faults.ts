@@ -29,7 +29,7 @@ function faultyTarget(target: ReturnType<Services["connect"]>, faults: NodeFault
   const reach = (): void => {
     if (!faults.unreachable.has(node)) return;
     const message = "192.0.2.7 port 22 cannot be reached over SSH: connect ETIMEDOUT.";
-    const hint = "Check that the machine runs and that its firewall lets Nonet in.";
+    const hint = "Check that the machine is running and that its firewall lets Nonet in.";
     throw new OpsError({ code: "unreachable", node, message, hint });
   };
   return {

@@ -87,7 +87,7 @@ async function play({ values, positionals: users }: Input<typeof options>): Prom
       "Nonet's token": lab.token.reveal(),
       "Fencing token": lab.fencing.token.reveal(),
       // The lab's authority stands for a yes to Let's Encrypt.
-      "Accept its terms": authority.directory,
+      "Accept Let's Encrypt's terms": authority.directory,
       // What Enter proposes is not the address that the lab's nodes see.
       Networks: `${lab.operator} 198.51.100.0/24`,
     };

@@ -93,7 +93,7 @@ async function play(): Promise<void> {
       const start = join(root, "srv/nonet/node_modules/nonet/dist/chunks/start.js");
       await writeFile(start, `throw new Error("broken on purpose");\n${await readFile(start, "utf8")}`);
       expect(await inside("nonet update /srv/nonet")).toMatch(
-        /broken on purpose[^]*runs the old one again[^]*exit code 1$/,
+        /broken on purpose[^]*runs the old version again[^]*exit code 1$/,
       );
       expect(await inside("nonet --version")).toContain("99.0.0");
 

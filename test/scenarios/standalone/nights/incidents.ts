@@ -136,7 +136,7 @@ export function listIncidents(lab: TrialLab, clock: MovedClock) {
     "two-at-once": inNight(async (night) => {
       const database = await harness.standby("db");
       await Promise.all([web, database].map((node) => cutForGood(lab, node)));
-      return leavesAlone(night, 20, "cannot be seen running, either", web, database);
+      return leavesAlone(night, 20, "cannot be confirmed as running, either", web, database);
     }),
     "dies-again": inNight(async (night) => {
       await cutForGood(lab, web);
@@ -147,7 +147,7 @@ export function listIncidents(lab: TrialLab, clock: MovedClock) {
       await night.hurry(20);
       const result = await judgeNight(night, "proven");
       await harness.rejoin(web);
-      const isExplained = result.notes.join().includes("once in the last 24 hours");
+      const isExplained = result.notes.join().includes("already booted this node in the last 24 hours");
       return { ...result, ok: result.ok && isExplained && result.calls.length === 0 };
     }),
     "never-well": inNight(async (night) => {
@@ -161,7 +161,10 @@ export function listIncidents(lab: TrialLab, clock: MovedClock) {
       await harness.heal(web);
       return {
         ...result,
-        ok: result.ok && said.includes("has failed") && result.calls.some((title) => title.includes("own run")),
+        ok:
+          result.ok &&
+          said.includes("has failed") &&
+          result.calls.some((title) => title.includes("the unattended run")),
       };
     }),
     // Last, because pairs need long to find together again.
