@@ -11,7 +11,7 @@ const withKey = (blueprint: Blueprint) => Blueprint.parse({ ...blueprint, backup
 test("backups are switched on and off, and keep their buckets and the recovery sheet", async () => {
   const on = await harness.type("/backup enable demo us-ord compliance");
   expect(question(on)).toMatch(/new buckets in us-ord\..* For 35 days nobody can delete them/);
-  expect(question(on)).toContain("$5 a month for the whole account with 250 GB");
+  expect(question(on)).toContain("$5 a month for the whole account, including 250 GB");
   expect(on.result).toMatchObject({ ok: true, verdict: "Backups of demo are on" });
   expect(on.card.nextStep).toContain("nonet recovery-sheet demo");
   expect(on.result.text).not.toContain("can delete the backups");

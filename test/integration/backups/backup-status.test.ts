@@ -63,7 +63,7 @@ test("sites without backups are a quiet notice, and each status says what to do"
   });
   expect(await shop.result("/cluster status demo")).toMatchObject({
     ok: true,
-    text: "Missing before production: watchdog, network, certificates, backups, sheet, mail. nonet doctor says what to do.\nLast proven failover: lb, db, and nfs never.",
+    text: "Missing before production: watchdog, network, certificates, backups, sheet, mail. Run nonet doctor to see what to do.\nLast proven failover: lb, db, and nfs never.",
   });
   const undelete = await shop.result("/backup undelete demo");
   expect(undelete).toMatchObject({ ok: true, verdict: "Nobody has deleted backups of demo" });

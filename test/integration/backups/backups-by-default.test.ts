@@ -45,7 +45,7 @@ async function openWith(keys: object) {
 test("a new cluster gets backups without the key, and keeps them off after /backup disable", { timeout }, async () => {
   const harness = await openWith({});
   expect((await harness.type("/cluster plan demo")).result.brief?.verdict).toContain(`It costs ${cost}.`);
-  expect(await harness.askDoctor()).toContain("may make buckets");
+  expect(await harness.askDoctor()).toContain("may create buckets");
   const built = await harness.type("/cluster build demo");
   const question = built.asked[0]?.question;
   expect(question).toMatchObject({ effect: "Creates 9 machines; switches backups on.", notes: howToDecline });
@@ -87,7 +87,9 @@ test("a cluster without backups is offered them, unless they are declined", { ti
   expect(await harness.readBackups()).not.toBeNull();
 
   await harness.edit({ backup: false });
-  expect(await harness.readVerdict("/cluster plan demo")).toContain("Backups stay on, although nonet.yaml declines");
+  expect(await harness.readVerdict("/cluster plan demo")).toContain(
+    "Backups stay on, although nonet.yaml opts out of them",
+  );
   await harness.edit({ backup: { endpoint: "https://s3.example.org/", bucket: "ours", credentials: "key.ini" } });
   expect(await harness.readVerdict("/cluster plan demo")).toContain(
     "Careful: Backups stay in us-east, although nonet.yaml names https://s3.example.org/ours",

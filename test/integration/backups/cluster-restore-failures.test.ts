@@ -50,7 +50,9 @@ test("sites whose live data do not come back are paused and named, and the other
   expect(result.text?.split("\n").slice(0, 4)).toEqual([
     `blog: Database site_blog was left empty. ${differs} The site is paused, with its jobs, workers and events. Restore it to an earlier time with /site restore demo blog TIME replace, then run /site resume demo blog.`,
     expect.stringMatching(/^news: One\. These events of site_news are disabled, .*: tidy\. Enable/),
-    expect.stringMatching(/^shop: Database site_shop_20261222041530 was left empty\. .* No visitor gets this database/),
+    expect.stringMatching(
+      /^shop: Database site_shop_20261222041530 was left empty\. .* This database does not serve visitors/,
+    ),
     expect.stringMatching(/^wiki: A file is damaged\. The site is paused, /),
   ]);
   const gates = harness.script().changes.filter((change) => change.includes(" pause."));

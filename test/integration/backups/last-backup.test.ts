@@ -19,13 +19,13 @@ test("disks are backed up before they are deleted, and a destroy says what a res
 
   const end = await harness.type("/cluster destroy demo");
   expect(JSON.stringify(end.asked)).toMatch(
-    /The databases get a last backup.*No node can make a last backup of the files/,
+    /The databases will be backed up one last time.*No node can make a last backup of the files/,
   );
   expect(harness.script().changes).toContain("db2 logs");
   const order = [
     "Pause the sites, and stop all writes",
     "Back up the databases",
-    "Decide without a last backup",
+    "Decide whether to delete without a final backup",
     "Delete db2",
   ];
   expect(titles(end).filter((title) => order.includes(title))).toEqual(order);

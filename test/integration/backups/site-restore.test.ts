@@ -37,7 +37,7 @@ const bothTimes = [`db2 ${restoredData}`, `db2 ${restoredData}`];
 test("a site comes back beside the one of today, and its plan repeats the moment", async () => {
   const restored = await harness.type("/site restore blog 2 hours ago");
   expect(question(restored)).toMatch(
-    /^Restores blog as it was on \w+, \d+ \w+ \d{4}, \d\d:\d\d:\d\d \(.+\), 2 h ago, as a preview\..* It lacks the writes since that time to the tables orders \(grown by 3 rows\) and sessions\./,
+    /^Restores blog as it was on \w+, \d+ \w+ \d{4}, \d\d:\d\d:\d\d \(.+\), 2 h ago, as a preview\..* The replacement data lacks the writes made since that time to the tables orders \(grown by 3 rows\) and sessions\./,
   );
   expect(question(restored)).toContain("The live site stays as it is until you choose “Go live”");
   expect(restored.result).toMatchObject({
@@ -70,7 +70,7 @@ test("only a table comes back, into the data and among the files of today", asyn
   const restored = await harness.type("/site restore blog 2 hours ago table=wp_posts");
   expect(question(restored)).toContain("Restores the table wp_posts of blog as it was");
   expect(question(restored)).toContain(
-    "Going live replaces only the table wp_posts; everything else keeps every write.",
+    "Going live replaces only the table wp_posts; everything else keeps its current data.",
   );
   expect(titles(restored)).toEqual(expect.arrayContaining(["Copy the current data", "Restore the table wp_posts"]));
   expect(titles(restored)).not.toContain("Restore the files");

@@ -183,14 +183,14 @@ test("a retry has the same words, and a lock holds no read-only command back", a
 
 test.each<[Caller, string, string | null]>([
   [webCaller("support"), "tidy", null],
-  [webCaller("support"), "php -v", "also needs the right to /site deploy"],
-  [webCaller("neighbour"), "write php -v", "also needs the right to /site deploy"],
+  [webCaller("support"), "php -v", "also requires permission to run /site deploy"],
+  [webCaller("neighbour"), "write php -v", "also requires permission to run /site deploy"],
   [webCaller("editor"), "tidy", null],
   [webCaller("editor"), "php -v", "only with command tidy"],
   [webCaller("developer"), "php -v", null],
   [{ ...agentCaller("assistant"), reason: "It is untidy." }, "tidy", null],
-  [agentCaller("assistant"), "php -v", "is not for agents"],
-  [{ ...agentCaller("assistant"), reason: "It is untidy." }, "write php -v", "is not for agents"],
+  [agentCaller("assistant"), "php -v", "is not available to agents"],
+  [{ ...agentCaller("assistant"), reason: "It is untidy." }, "write php -v", "is not available to agents"],
 ])("%j gives %s; the denial is %j", async (caller, command, denial) => {
   const submitted = running.bot.api.submit(`/site run demo shop ${command}`, caller);
   const outcome = await submitted.then(({ kind }) => `Started a ${kind}`, String);

@@ -35,7 +35,7 @@ it("names who can no longer answer and a channel that others read, in the chat w
   const alice = discord.as(ids.alice).in(ids.ops);
   alice.types("cluster build");
   const asked = "No longer in the chat: bob.";
-  const notice = "People of another organisation can read #ops";
+  const notice = "People from another organisation can read #ops";
   await discord.until(() => team.discordCard(asked) !== undefined && team.discordCard(notice) !== undefined);
   await slack.until(() => team.slackCard("An answer is needed") !== undefined);
   const card = team.discordCard(asked);

@@ -113,7 +113,7 @@ describe.skipIf(noPty !== null)("nonet in a terminal", () => {
     const terminal = open("site deploy demo wiki htaccess");
     await terminal.shows(asksForYes);
     terminal.type("yes\r");
-    await terminal.shows("Give wiki Apache, and deploy?");
+    await terminal.shows("Switch wiki to Apache and deploy?");
     await terminal.shows(asksForYes, 2);
     terminal.type("yes\r");
     expect(await terminal.endsWith(0)).toBe("done");

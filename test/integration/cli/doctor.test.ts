@@ -60,7 +60,7 @@ it("names regions and plans that Linode does not have", { tags: "full", timeout 
   expect(report).toContain("there is no region chicago; did you mean us-ord?");
   expect(report).toContain("✗ plans of staging: At Linode, there is no plan nanode; did you mean g6-nanode-1?");
   expect(report).toContain("✓ regions of prod: us-ord and us-east");
-  expect(report).toContain("✓ new machines: the account can create them from linode/debian13");
+  expect(report).toContain("✓ new machines: the account can create machines from linode/debian13");
 });
 
 it("says what keeps the account from creating machines", { tags: "full", timeout }, async () => {
@@ -149,7 +149,9 @@ it(
     );
     expect(report).toContain("! .env, line 1: there is no variable LINODE_TOKN; did you mean LINODE_TOKEN?");
     expect(report).toContain("! there is no variable NONET_LOG_LEVL; did you mean NONET_LOG_LEVEL?");
-    expect(report).toContain("! .env, line 2: it is ignored, because it is not like LINODE_FENCE_TOKEN=value");
+    expect(report).toContain(
+      "! .env, line 2: it is ignored, because it does not have the form LINODE_FENCE_TOKEN=value",
+    );
     expect(report).not.toContain("secret");
   },
 );

@@ -80,7 +80,7 @@ test("one person in Discord is called by alerts, and Enter takes backups at thei
   expect(clusters[0].sites).toEqual([{ name: "example", domains: ["www.example.org"] }]);
   expect([clusters[0].site, clusters[0].certificates, breakGlass].filter(Boolean)).toEqual([]);
   expect(clusters[0]).toMatchObject({ backup: true, declined: ["certificates"] });
-  expect(shown.join(" ")).toMatch(/letsencrypt\.org\/repository.*\$5 a month.*Add a second network/);
+  expect(shown.join(" ")).toMatch(/letsencrypt\.org\/repository.*\$5 a month.*Add a second IPv4 network/);
 });
 
 test("three in Slack get their own time zones, and are offered break-glass", async () => {
@@ -104,7 +104,7 @@ test("three in Slack get their own time zones, and are offered break-glass", asy
   });
   expect(file.notify[0].then).toEqual({ after: "10m", mention: ["bob"] });
   expect(shown.join(" ")).toContain("needs a second person's approval");
-  expect(shown.join(" ")).not.toContain("Add a second network");
+  expect(shown.join(" ")).not.toContain("Add a second IPv4 network");
 
   const written = machine.read("nonet.yaml");
   await answer({ Networks: [], "Set up": ["none"] });
@@ -227,7 +227,7 @@ test("later runs keep mentions, time zones and channels up to date", async () =>
   const { people, notify } = await run("--timezone", "Asia/Tokyo", "--slack-channel", "ops-private");
   expect(people).toMatchObject(Array.from({ length: 3 }, () => ({ timezone: "Asia/Tokyo" })));
   expect(notify).toMatchObject([{ channel: "ops" }, { channel: "ops-private", mention: ["bob"] }]);
-  expect(shown.join(" ")).toContain("#ops-private is added beside ops");
+  expect(shown.join(" ")).toContain("#ops-private is added in addition to ops");
 });
 
 test("an address is no domain, backups need another region, and no site is named like its cluster", async () => {

@@ -72,9 +72,9 @@ describe.skipIf(noPty !== null)(`a dialogue${skipped}`, () => {
       ["Size [small]", "medium"],
       ["Domain", "https://WWW.example.org/shop?page=2"],
       ["Domain", "https://WWW.example.org/"],
-      ["Accept its terms and order certificates (yes or no):", ""],
-      ["Accept its terms", "maybe"],
-      ["Accept its terms", "Yes"],
+      ["Accept Let's Encrypt's terms and order certificates (yes or no):", ""],
+      ["Accept Let's Encrypt's terms", "maybe"],
+      ["Accept Let's Encrypt's terms", "Yes"],
       ["Switch backups on (yes or no) [yes]", ""],
       ["Switch backups on", "no"],
       [`Networks that may reach the nodes by SSH [${address}]`, "nowhere"],
@@ -102,7 +102,7 @@ describe.skipIf(noPty !== null)(`a dialogue${skipped}`, () => {
     for (const reason of [
       "Linode does not accept the API token",
       "The API token lacks linodes:read_write",
-      "This token may also do ips:read_write",
+      "This token also has access to ips:read_write",
       "Linode has no region us-rod.",
       "✓ $151.00 a month",
       "“nowhere” is not a network address.",
@@ -112,7 +112,7 @@ describe.skipIf(noPty !== null)(`a dialogue${skipped}`, () => {
       "Answer yes or no.",
       "The API token lacks object_storage",
       "docs/slack-manifest.yaml",
-      "This has a character that no token has: “",
+      "A token cannot contain this character: “",
       "✓ alice, Alice Ardent (U0ALICE)",
       "This is the account of alice.",
     ])
@@ -177,7 +177,7 @@ describe("with options and variables", () => {
     const all = { ...others, LINODE_FENCE_TOKEN };
     for (const [args, secrets, reason] of [
       [options, others, "The variable LINODE_FENCE_TOKEN is not set"],
-      [options, { ...all, LINODE_FENCE_TOKEN: tokens.linode }, "LINODE_FENCE_TOKEN: This token may also do"],
+      [options, { ...all, LINODE_FENCE_TOKEN: tokens.linode }, "LINODE_FENCE_TOKEN: This token also has access to"],
       [options, all, "--person is missing"],
       [["--region", "us-rod"], all, "--region: Linode has no region us-rod."],
     ] as const) {

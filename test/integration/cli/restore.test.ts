@@ -98,7 +98,7 @@ test("a bot that is gone comes back on another machine, and changes nothing befo
   expect(readFileSync(join(machine, ".env"), "utf8")).toMatch(/^SLACK_BOT_TOKEN=xoxb-1$/m);
 
   const again = await restore(machine, "photo.txt", environment);
-  expect(again).toEqual({ code: 1, output: expect.stringContaining("There is a bot on this machine already") });
+  expect(again).toEqual({ code: 1, output: expect.stringContaining("There is already a bot on this machine") });
 
   const second = await openBotIn(environment, join(machine, "state"));
   onTestFinished(() => second.close());
@@ -108,7 +108,7 @@ test("a bot that is gone comes back on another machine, and changes nothing befo
     failure: { code: "bot_restored" },
   });
   const { locks } = await second.bot.api.getOverview(consoleCaller(machineOwner));
-  expect(locks).toMatchObject([{ cluster: null, reason: expect.stringContaining("restored from a copy of") }]);
+  expect(locks).toMatchObject([{ cluster: null, reason: expect.stringContaining("restored from a copy made on") }]);
   await second.type("/unfreeze the old bot is gone");
   // Nodes remember that the old bot has changed them since the copy was made.
   expect((await second.type("/failover lb demo")).verdict).toContain("all checks passed");

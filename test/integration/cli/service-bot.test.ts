@@ -39,9 +39,9 @@ describe("a command goes to the service", () => {
   ])("%s", (_, folder) => {
     process.chdir(folder());
     expect(findServiceBot({}, paths)).toBe(paths);
-    expect(() => refuseSecondBot({}, paths)).toThrow("A second one would work against it");
+    expect(() => refuseSecondBot({}, paths)).toThrow("A second instance would conflict with it");
     beUser(1000);
-    expect(() => findServiceBot({}, paths)).toThrow("answers to root only");
+    expect(() => findServiceBot({}, paths)).toThrow("Only root can use the Nonet service");
   });
 
   test("though the old folder names a state folder in .env, or a shell names that of the service", () => {
@@ -59,7 +59,7 @@ test("another bot beside the service says which one it is", () => {
   write("nonet.yaml", "clusters: [{ name: mine, operators: [198.51.100.7/32] }]\n");
   refuseSecondBot({}, paths);
   expect(findServiceBot({}, paths)).toBeNull();
-  expect(said).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(/nonet\.yaml, and not the service/));
+  expect(said).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(/nonet\.yaml, not the Nonet service/));
   process.chdir(old);
   expect(findServiceBot({ NONET_STATE_DIR: "/srv/second" }, paths)).toBeNull();
 });

@@ -87,14 +87,20 @@ describe("nonet doctor says of the service", () => {
   });
 
   test.each([
-    ["what keeps it from starting", "activating", "Does not start, and tries again: the database is away."],
+    [
+      "what keeps it from starting",
+      "activating",
+      "Does not start, and retries every few seconds: the database is away.",
+    ],
     ["that a reload was refused", "active", "The configuration was not reloaded."],
   ])("%s", async (_, state, text) => {
     await expect(check(0o644, `ActiveState=${state}\nStatusText=${text}\n`)).rejects.toThrow(text);
   });
 
   test("that it was stopped, or cannot read its configuration", async () => {
-    await expect(check(0o644, "ActiveState=inactive\nStatusText=\n")).rejects.toThrow("It does not run (inactive).");
+    await expect(check(0o644, "ActiveState=inactive\nStatusText=\n")).rejects.toThrow(
+      "The service is not running (inactive).",
+    );
     await expect(check(0o600)).rejects.toThrow(/The user nonet cannot read .*nonet.yaml, so the next start fails/);
   });
 });

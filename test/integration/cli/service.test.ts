@@ -65,7 +65,9 @@ describe("nonet service install", () => {
     writeFileSync(join(root, "etc/nonet/linode-token"), "newer\n");
     writeFileSync(host.paths.unit, `${unit}# by hand\n`);
     const notes = await installService(host, env);
-    expect(notes.join("\n")).toMatch(/linode-token stays[^]*nonet.service was changed by hand and stays/);
+    expect(notes.join("\n")).toMatch(
+      /linode-token was not changed[^]*nonet.service was changed by hand, so it is not replaced/,
+    );
     expect([read("etc/nonet/nonet.yaml"), read("etc/nonet/linode-token")]).toEqual(["clusters: []\n", "newer\n"]);
     expect(read("etc/systemd/system/nonet.service")).toContain("# by hand");
     await uninstallService(host);
@@ -96,7 +98,7 @@ describe("nonet service install", () => {
     host.onStart = () => {
       throw serviceError("The database is away.");
     };
-    const state = expect.stringContaining("tries again every few seconds");
+    const state = expect.stringContaining("retries every few seconds");
     await expect(installService(host, (await openUsedFolder()).env)).rejects.toMatchObject({ state });
     expect(host.calls).toContain("systemctl enable nonet");
   });
@@ -192,7 +194,7 @@ describe("nonet update", () => {
     const failed = update(host, writeInstallation(freshDir(), "2.0.0"));
     await expect(failed).rejects.toMatchObject({
       code: "update_failed",
-      state: expect.stringContaining("old one again"),
+      state: expect.stringContaining("old version again"),
     });
     expect(versionInUse()).toBe("1.0.0");
     expect(readdirSync(join(root, "opt"))).toHaveLength(2);
@@ -201,8 +203,8 @@ describe("nonet update", () => {
 
   test("only files, folders and git URLs are installed, and by default what was installed before", async () => {
     const install = vi.spyOn(host, "run");
-    await expect(update(host, "nonet")).rejects.toThrow("is no package of Nonet");
-    await expect(update(host, "nonet@latest")).rejects.toThrow("is no package of Nonet");
+    await expect(update(host, "nonet")).rejects.toThrow("is not a Nonet package");
+    await expect(update(host, "nonet@latest")).rejects.toThrow("is not a Nonet package");
     expect(install).not.toHaveBeenCalled();
     const from = "git+https://git.example.org/nonet.git";
     await update(host, writeInstallation(freshDir(), "2.0.0", from));

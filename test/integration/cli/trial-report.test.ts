@@ -99,7 +99,7 @@ test("it has what the machines came with, the shared address, BGP and the figure
 });
 
 test("it has Linode's jobs and answers of all commands", () => {
-  expect(readSection("Jobs of Linode")).toMatch(/^linode_boot finished: \d+, in [\d.]+ s/m);
+  expect(readSection("Linode's jobs")).toMatch(/^linode_boot finished: \d+, in [\d.]+ s/m);
   expect(readSection("What Linode refused")).toMatch(
     /POST \/v4\/linode\/instances\/\{id\}\/ips → 400\n.*\n.*"reason":"\w/,
   );

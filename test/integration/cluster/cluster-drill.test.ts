@@ -162,7 +162,9 @@ it("cuts no power when its probes do not start", async () => {
   harness.play().held.set("admin1 file", {});
   harness.play().changed = () => void harness.play().held.set("admin1 file", {});
   const { result } = await harness.type("/cluster drill demo hard");
-  expect(result.verdict).toContain("It was not begun, because it cannot be measured. admin1 cannot run probes");
+  expect(result.verdict).toContain(
+    "The failover was not started, because it cannot be measured. admin1 cannot run probes",
+  );
   expect(listDisruptions()).toEqual([]);
 });
 
@@ -170,7 +172,7 @@ it("cuts no power when the standby has broken since the approval", async () => {
   afterMoveOf("lb", () => tell<DatabaseState>("db2", "database state", (state) => ({ ...state, source: null })));
   const { result } = await harness.type("/cluster drill demo hard");
   expect(result.verdict).toMatch(/^The drill stopped at the power cut of db1\. .*db2 cannot take over from db1\./);
-  expect(result.text).toContain("Each role is where it was.");
+  expect(result.text).toContain("The same nodes are active as before.");
   expect(listDisruptions()).toEqual(["lb1 off", "lb1 placement vip"]);
 });
 

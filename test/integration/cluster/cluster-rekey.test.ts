@@ -175,7 +175,7 @@ it(
     const end = await harness.type("/node replace demo web1 compromised");
     const plan = JSON.stringify(end.asked[0]);
     expect(plan).toContain("Its name and addresses stay.");
-    expect(plan).toContain("The fencing token is on admin1 only, and stays.");
+    expect(plan).toContain("The fencing token is only on admin1, and is not rotated.");
     expect(end.result).toMatchObject({ ok: true });
     // Whoever copied the old key cannot pass for the new machine while it gets its secrets.
     expect(rebuilt).toHaveLength(1);

@@ -28,7 +28,7 @@ test("a destroy whose last backup fails asks, and without a yes all machines sta
   expect(asked[1]?.question?.effect).toContain("The last backup of demo is incomplete");
   expect(await harness.readFailure(runId)).toMatchObject({
     code: "backup_failed",
-    state: "demo serves in us-ord as before.",
+    state: "demo is serving visitors in us-ord as before.",
   });
   expect(await harness.listMachines()).toEqual(machines);
   harness.resetScript();

@@ -154,7 +154,7 @@ it("adds the granted address without a failover, and switches DNS", async () => 
   expect(built.asked).toContain("No outage expected");
   expect(built.card).not.toContain("out of service");
   expect(built.card).toContain(`Public address: ${floating}.`);
-  expect(built.card).toContain(`These names must lead to ${floating}`);
+  expect(built.card).toContain(`These names must point to ${floating}`);
   expect(built.card).toContain("example.com (TTL unknown)");
   expect(await readRecords()).toMatchObject([{ target: floating, ttl_sec: 3600 }]);
   expect((await succeed("/cluster plan demo")).result.table?.rows).toEqual([]);

@@ -50,7 +50,7 @@ it("of existing nodes is changed by no build, and the plan says so", async () =>
   expect(plan).toContain(
     "Not changed, although the blueprint says Debian 13: admin1, db1, db2, lb1, lb2, nfs1, nfs2, web1, and web2 with Debian 12.",
   );
-  expect(plan).toContain("but /cluster upgrade demo debian13 does; to keep what runs");
+  expect(plan).toContain("but /cluster upgrade demo debian13 does. To keep the installed systems");
   expect(await planWith("debian12")).not.toContain("Not changed");
   expect(await planWith(undefined)).not.toContain("Not changed");
 });

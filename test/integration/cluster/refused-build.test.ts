@@ -62,7 +62,7 @@ it("stops after one machine where Linode wants a ticket, and resumes once it is 
     "The cost includes a second IPv4 address for lb1. If Linode refuses it, Nonet drafts a support ticket for you.",
   );
   expect(refused.asked).toContain("Linode will remove the image linode/debian13: update Nonet soon.");
-  expect(refused.asked).toContain("is unknown: Linode names none.");
+  expect(refused.asked).toContain("is unknown: Linode does not list a price.");
   expect(refused.asked).not.toMatch(/\$\d/);
   expect(refused.asked).toContain("a ticket to raise its limit of machines");
   expect(refused.result.ok).toBe(false);

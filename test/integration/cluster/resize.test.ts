@@ -44,7 +44,7 @@ it(
       "Save the new plan",
       "Shut down db2",
       "Resize db2",
-      "Adapt to the memory on db2",
+      "Adjust settings to the memory size on db2",
       "Verify that db2 is back",
       "Move db from db1 to db2",
       "Shut down db1",
@@ -100,7 +100,7 @@ it("adopts a machine that somebody has resized at Linode", { timeout: timeoutMs 
 
 it("names price and outage before the approval", { timeout: timeoutMs }, async () => {
   for (const [role, words] of [
-    ["web", "One after the other, each is off"],
+    ["web", "One at a time, each node is off"],
     ["nfs", "Visitors get slow pages"],
   ] as const) {
     const end = await harness.type(`/cluster scale demo ${role} g6-standard-1`, ["no"]);

@@ -78,6 +78,8 @@ it.each([
     scrub: String,
     version: "0",
   });
-  expect(warned.filter((line) => line.startsWith("Plain HTTP is taken from other machines"))).toHaveLength(warnings);
+  expect(
+    warned.filter((line) => line.startsWith("The web console accepts plain HTTP from other machines")),
+  ).toHaveLength(warnings);
   await server.close();
 });
