@@ -29,7 +29,7 @@ echo "✓ commands from every folder reach it"
 echo 'postgres://nonet@127.0.0.1:1/nonet' >/etc/nonet/database-url
 ! systemctl restart nonet
 sleep 40
-wait_for 'Failed to start'
+wait_for 'Does not start'
 rm /etc/nonet/database-url
 wait_for Ready
 echo "✓ back after a database that was away"
