@@ -111,13 +111,15 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
     await page.getByRole("link", { name: "blog" }).first().click();
     for (const group of ["PHP and limits", "Jobs and commands"]) await page.getByText(group).click();
     await page.getByLabel("PHP settings").fill("memory_limit = 256M");
-    await page.getByLabel("Commands for /site run").fill('greet: echo "good day"\nlist: ls');
+    await page.getByLabel("named commands with /site run").fill('greet: echo "good day"\nlist: ls');
     await check(page, "options");
     await page.getByRole("button", { name: "Show the plan" }).click();
     await page.getByRole("button", { name: "Approve" }).click();
     await page.getByText("blog has been updated").first().waitFor({ timeout: 120_000 });
     await page.goto(`${own.url}/sites/demo/blog`);
-    expect(await page.getByLabel("Commands for /site run").inputValue()).toBe('greet: echo "good day"\nlist: ls');
+    expect(await page.getByLabel("named commands with /site run").inputValue()).toBe(
+      'greet: echo "good day"\nlist: ls',
+    );
     await page.context().close();
   });
 
