@@ -65,7 +65,7 @@ test("an open database has a short title, the finding and the rule below it, and
 test.each([
   ["-p tcp -m tcp --dport 8080", "running", "🚨 prod: db1's port 8080 is open to the internet"],
   ["-p tcp", "running", "🚨 prod: db1 is open to the internet"],
-  ["-p tcp -m tcp --dport 3306", "saved", "🚨 prod: a restart opens db1 to the internet"],
+  ["-p tcp -m tcp --dport 3306", "saved", "🚨 prod: a restart would open db1 to the internet"],
   ["-i eth1 -p tcp -m tcp --dport 3306", "running", "⚠️ prod: the firewall of db1 was changed"],
 ] as const)("the rule %s, %s, is titled by what it opens", async (match, where, headline) => {
   expect(await showAlert(addRule(`-A INPUT ${match} -j ACCEPT`, where))).toMatchObject({ headline });
@@ -118,7 +118,7 @@ test("a chrony that does not run is to be started", async () => {
 
 test("the all-clear of a failover says which node is active", async () => {
   const { allClear } = await playScene(store, faults.moved);
-  expect(toPlain(noticeCard(allClear)).verdict).toBe("db2 is the active database now, and can stay so.");
+  expect(toPlain(noticeCard(allClear)).verdict).toBe("db2 is now the active database, and can remain active.");
 });
 
 test("missing backups get no tick, and offer their remedy", async () => {
@@ -133,7 +133,7 @@ test("a card that has called people does not say that they will be called", asyn
   const { notice } = await showAlert(faults["sync waits"]);
   expect(toPlain(notice)).toMatchObject({
     severity: "critical",
-    text: "db2 cannot take over, because it may lack writes. Bring db1 back. If it is dead, /node confirm-dead prod db1 lets db2 take over and accepts the loss.",
+    text: "db2 cannot take over, because it may lack writes. Bring db1 back. If it is dead, /node confirm-dead prod db1 lets db2 take over and accepts the loss of any missing writes.",
   });
 });
 

@@ -62,7 +62,7 @@ test("when replication has stopped and the active database is lost, the card say
     severity: "critical",
     text:
       "db2 cannot take over, because its replication has stopped and it may lack writes. Bring db1 back. " +
-      "If it is dead, /node confirm-dead prod db1 lets db2 take over and accepts the loss.",
+      "If it is dead, /node confirm-dead prod db1 lets db2 take over and accepts the loss of any missing writes.",
   });
   expect(new Map(card.facts).get("waiting for")).toBe(
     "db1 to become active, because only it is sure to have all writes",
@@ -100,7 +100,7 @@ test.for<[role: string, reason: string, button: string, fault: Fault]>([
   const card = await loseActive(role, fault);
   expect(card).toMatchObject({ severity: "critical", text: expect.stringContaining(reason), button });
   expect(card.text).toContain("cannot take over");
-  expect(card.text).not.toContain("People are called");
+  expect(card.text).not.toContain("Nonet pages people");
   expect(card.awaited).not.toMatch(/take over|takeover/);
 });
 

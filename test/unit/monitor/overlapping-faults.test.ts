@@ -62,14 +62,14 @@ test("only a card that has paged nobody says when people will be paged", async (
   const stage = await createAlertStage(store);
   cutPower("db2")(stage);
   const [warning] = await stage.look(3);
-  expect(warning?.text).toContain("People are called");
+  expect(warning?.text).toContain("Nonet pages people");
   const other = await createAlertStage(store);
   faults.firewall(other);
   await other.look(3);
   cutPower("db2")(other);
   expect((await other.look(3)).at(-1)).toMatchObject({
     severity: "critical",
-    text: "db1 runs the pair alone. Another failure would cause an outage.",
+    text: "db1 is the only working node of the pair. Another failure would cause an outage.",
   });
 });
 

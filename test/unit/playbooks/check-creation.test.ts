@@ -39,7 +39,9 @@ it("refuses a closed region as Linode does, and only for machines that would be 
   expect(await failure(check("lb1", "admin1"))).toMatchObject({
     code: "bad_region",
     message: "Cannot create admin1: the region us-east is closed to this Linode account.",
-    hint: expect.stringMatching(/^Ask Linode's support to open it. A new or restored .* nl-ams, us-ord, us-sea\.$/),
+    hint: expect.stringMatching(
+      /^Ask Linode's support to open the region to this account\. A new or restored .* nl-ams, us-ord, us-sea\.$/,
+    ),
   });
   expect(await check("lb1")).toEqual([]);
   await expect(cloud.ensureNode({ ...webSpec, region: "us-east" }, testContext())).rejects.toThrow("unavailable");
@@ -53,7 +55,7 @@ it("accepts a region that is closed for other services only, or is not listed", 
 
 it("gives a token that may not ask a note, and none where nothing is created", async () => {
   cloud = cloudOn(bench, builder);
-  expect(await check("admin1")).toEqual([expect.stringContaining("Not checked whether the regions are open")]);
+  expect(await check("admin1")).toEqual([expect.stringContaining("Nonet did not check whether the regions are open")]);
   expect(await check()).toEqual([]);
 });
 
@@ -64,7 +66,7 @@ it("refuses a user who may not create machines, and warns of other restricted on
   await faultApi(bench.stateDir, { restrictedUser: "may-create" });
   expect(await check("web1")).toEqual([
     expect.stringContaining("restricted user"),
-    expect.stringContaining("Not checked"),
+    expect.stringContaining("Nonet did not check"),
   ]);
 });
 

@@ -48,5 +48,5 @@ test("only an empty list of losses promises that nothing is lost, and never at t
   const impact = "No outage expected.";
   expect(describeImpact({ risk: "reversible", impact, losses: [] })).toBe("No outage expected. Nothing is lost.");
   expect(describeImpact({ risk: "reversible", impact })).toBe(impact);
-  expect(describeImpact({ risk: "dataloss", losses: [] })).toBe("Deletes data for good.");
+  expect(describeImpact({ risk: "dataloss", losses: [] })).toBe("Deletes data permanently.");
 });

@@ -39,7 +39,7 @@ it("shows the lines that change by node and file, equal nodes together and firew
   );
   expect(summarizePlan(plan).lines).toEqual([
     "db1, db2: opens MariaDB to web3",
-    "4 changes of configuration on 3 nodes; see the diff",
+    "4 configuration changes on 3 nodes; see the diff",
   ]);
   expect(summarizePlan(plan).minor).toEqual([
     "lb1, lb2: update /etc/nginx/nginx.conf",
@@ -65,7 +65,7 @@ it("counts routine changes where they do not fit, but never an action", () => {
   expect(left).toBe(0);
   expect(lines).toEqual([
     "Erase the disks of db1 and reinstall it",
-    "20 changes of configuration on 20 nodes; see the diff",
+    "20 configuration changes on 20 nodes; see the diff",
   ]);
 });
 
@@ -91,7 +91,7 @@ it("names settings where a plan is about nothing else, and always what takes a s
     "Reboot web2",
     "db1: restart mariadb",
     "web1: stop cron",
-    "2 changes of configuration on lb1 and db1; see the diff",
+    "2 configuration changes on lb1 and db1; see the diff",
   ]);
 });
 

@@ -26,7 +26,7 @@ test.each([
   ["database upgrade tonight", "tonight", "tonight"],
 ])("above Approve, a plan with the reason “%s” says that it does not wait", (reason, words, time) => {
   expect(readNotes(reason)).toBe(
-    `Starts once it is approved: “${words}” only counts as the reason. To start later, add a time such as at=${time}.`,
+    `Starts as soon as it is approved: “${words}” was read as the reason, not as a start time. To start later, add a time such as at=${time}.`,
   );
 });
 
@@ -37,7 +37,7 @@ test.each([
   ["until monday scraping", "until monday"],
 ])("a plan with the reason “%s” says that this is not its end", (reason, words) => {
   expect(readNotes(reason)).toBe(
-    `“${words}” only counts as the reason, and sets no end. A duration such as 2h goes before the reason.`,
+    `“${words}” was read as part of the reason, and sets no end time. Put a duration such as 2h before the reason.`,
   );
 });
 

@@ -22,9 +22,9 @@ describe("Blueprint", () => {
     ["a web tier below two", { nodes: { web: { count: 1 } } }, "at least two web servers"],
     ["three databases", { nodes: { db: { count: 3 } } }, "this role is a pair"],
     ["a name that is no host name", { name: "Prod_1" }, "a cluster name is"],
-    ["a public VLAN", { network: { vlan: "8.8.8" } }, "vlan is like"],
+    ["a public VLAN", { network: { vlan: "8.8.8" } }, "vlan looks like"],
     ["an unknown key", { colour: "blue" }, "Unrecognized key"],
-    ["nobody who may enter", { operators: [] }, "at least the address of the bot"],
+    ["nobody who may enter", { operators: [] }, "at least the bot's own address"],
     ["a document root that leaves the export", { site: { documentRoot: "../etc" } }, "documentRoot"],
   ])("rejects %s", (_what, change, problem) => {
     expect(parse(change).error?.message).toContain(problem);

@@ -41,8 +41,8 @@ describe.each([
   ["127.1", "is an IP address"],
   ["0x7f000001", "is an IP address"],
   ["[2001:db8::1]", "is an IP address"],
-  ["localhost", "their own computer"],
-  ["shop.LOCALHOST", "their own computer"],
+  ["localhost", "each visitor's own computer"],
+  ["shop.LOCALHOST", "each visitor's own computer"],
   ["shop", "shop is not a full domain"],
   ["*.org", "*.org is not a full domain"],
 ])("%s", (domain, reason) => {

@@ -63,7 +63,7 @@ describe("sites in nonet.yaml", () => {
     ]);
     expect(mistakes([shop], { site: { domains: ["shop.example.org"], database: { name: "site_shop" } } })).toEqual([
       "sites.0.name: site_shop is the database of `site`",
-      "sites.0.domains.0: shop.example.org is a domain of `site` already",
+      "sites.0.domains.0: shop.example.org is already a domain of `site`",
     ]);
   });
 });

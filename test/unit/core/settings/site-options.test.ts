@@ -82,8 +82,8 @@ test.for([
   [{ proxies: "203.0.113.0/33" }, "proxies: a proxy is cloudflare"],
   [{ proxies: "::ffff:203.0.113.1" }, "proxies: a proxy is cloudflare"],
   [{ proxies: "255.255.255.255" }, "proxies: a proxy is cloudflare"],
-  [{ proxies: "0.0.0.0/0" }, "everybody in it can claim any address"],
-  [{ proxies: "2000::/3" }, "everybody in it can claim any address"],
+  [{ proxies: "0.0.0.0/0" }, "anybody in it can claim any visitor address"],
+  [{ proxies: "2000::/3" }, "anybody in it can claim any visitor address"],
   [{ check: "up" }, "check: a path looks like"],
   [{ php: 'a_b = x"y' }, "php: a value is one line of at most 300 characters, without double quotes"],
   [{ php: "9 = 1" }, "php: use the setting's name from php.ini"],
@@ -109,8 +109,8 @@ test.for([
   [{ commands: "+a (safe): php a.php" }, "commands: a risk is reversible, outage or dataloss, not “safe”."],
   [{ files: `+alice ${key}` }, "files: an entry needs a name, a public key and a network"],
   [{ files: `+alice ${key} from 198.51.100.7` }, "files: a network needs a prefix length, like 198.51.100.7/32."],
-  [{ files: `+alice ${key} from 198.51.100.0/24 for ever` }, "files: “ever” is no duration such as 12h, 7d or 2w."],
-  [{ files: `+alice ${key} from 198.51.100.0/24 until 2027-02-30` }, "files: the end of a key looks like"],
+  [{ files: `+alice ${key} from 198.51.100.0/24 for ever` }, "files: “ever” is not a duration such as 12h, 7d or 2w."],
+  [{ files: `+alice ${key} from 198.51.100.0/24 until 2027-02-30` }, "files: a key's expiry time looks like"],
 ] as const)("%j is refused", ([given, why]) => {
   expect(() => withSiteOptions(site, given)).toThrow(why);
 });

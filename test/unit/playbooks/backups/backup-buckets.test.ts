@@ -239,7 +239,9 @@ test("backups at an endpoint that new keys do not open are not given up", async 
   const idle = { ...first, endpoint: closed.url, buckets: bucketNames(first), wereUsed: true };
   Object.assign(stored, { access: null, idle });
   const error = await failure(enable(context));
-  expect(error.message).toContain(`at ${idle.endpoint}, which refuses a new key: Linode made it for ${fake.url}`);
+  expect(error.message).toContain(
+    `at ${idle.endpoint}, which refuses a new key: Linode created the key for ${fake.url}`,
+  );
   expect(stored.idle).toBe(idle);
 });
 

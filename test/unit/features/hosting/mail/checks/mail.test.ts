@@ -43,7 +43,7 @@ test("mails that wait on any web server are one notice after five minutes, with 
   expect(checkMail(blueprint, queues, since + 300_000)).toMatchObject([
     {
       title: "12 mails of shop not sent; the oldest is from 14:02 UTC",
-      text: expect.stringContaining("refuses the user or the password"),
+      text: expect.stringContaining("rejects the user name or the password"),
     },
   ]);
 });
