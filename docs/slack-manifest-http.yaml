@@ -17,7 +17,7 @@ features:
     - name: Run a Nonet command
       type: message
       callback_id: nonet_command
-      description: Give a command from a thread, where slash commands do not work
+      description: Run a command from a thread, where slash commands do not work
   slash_commands:
     - command: /access
       description: "Nonet: access list, access token"

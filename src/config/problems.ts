@@ -27,7 +27,7 @@ export function describeIssue(
   const isTyped = "code" in issue && issue.code !== "custom";
   if (isTyped && given?.value === undefined && given !== null) {
     const [meaning = ""] = (schema.description ?? "").split(/[:.;(]/, 1);
-    return `\`${key}\` is missing${meaning === "" ? "" : `: ${lowerFirst(meaning.trim())}`}${suchAs}`;
+    return `\`${key}\` is missing${meaning === "" ? "" : ` (${lowerFirst(meaning.trim())})`}${suggestValue(schema, suchAs)}`;
   }
   if (isTyped && given?.value === null) return `\`${key}\` is empty${suggestValue(schema, suchAs)}`;
   if ("issues" in issue) return `\`${key || "name"}\`: ${issue.issues[0]?.message}`;

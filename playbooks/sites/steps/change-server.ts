@@ -72,7 +72,7 @@ export async function changeServer(
   const takeBack = async (): Promise<string> => {
     try {
       await takeBackSite(run, name, { former, changed, edited, keys });
-      return `${former.name} has ${nameServer(former)} and its former options again.`;
+      return `${former.name} is back on ${nameServer(former)}, with its former options.`;
     } catch (error) {
       if (!(error instanceof OpsError)) throw error;
       return `Not all web servers have switched back to ${nameServer(former)} for ${former.name} (${error.message}); /cluster build ${name} finishes the switch.`;

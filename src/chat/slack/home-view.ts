@@ -102,7 +102,7 @@ function fitList<T>(items: readonly T[], toLine: (item: T) => TextLine): readonl
   const size = ({ strong, plain, url = "" }: TextLine) =>
     slackProseSize(strong) + slackProseSize(plain) + url.length + 1;
   const limits = { most: maxListBytes, size };
-  return fitLinesWithOverflow(items, toLine, limits, (left) => `… ${pluralize(left, "line")} more`);
+  return fitLinesWithOverflow(items, toLine, limits, (left) => `… ${pluralize(left, "more line")}`);
 }
 
 /** Whether a run asks for an approval that this person can still give. */

@@ -86,7 +86,7 @@ const forCluster: Readonly<Record<string, Describe>> = {
   "accepted loss": (_change, { node, key }) => `Let ${node} take over without the writes that only ${key} has`,
   "node death": (_change, { node, key }) => `Stop ${node} from waiting for ${key}`,
   nights: ({ field, want }) =>
-    `Nonet ${{ starts: "takes only the actions above:", calls: "pages only" }[field] ?? field} ${want}`,
+    `Nonet ${{ starts: "takes only the actions above:", calls: "pages people only", "acts alone": "acts unattended" }[field] ?? field} ${want}`,
   "temporary rule": ({ want }) => want,
   "temporary servers": ({ field, want }) => `Keep ${field} ${want}`,
   "service state": ({ want }, { node }) => `${node} will be ${want}`,

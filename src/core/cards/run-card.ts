@@ -156,7 +156,7 @@ function diffOf({ approval, state, result }: RunView): readonly string[] {
   if (result !== null) return result.diff ?? [];
   if (state !== "waiting" || approval === null || approval.plan === null) return [];
   const { lines, left } = visibleDiff(approval.plan);
-  return left === 0 ? lines : [...lines, `  … ${pluralize(left, "line")} more`];
+  return left === 0 ? lines : [...lines, `  … ${pluralize(left, "more line")}`];
 }
 
 /** Counts from the first step after the last approval, because the usual duration leaves out the wait for people. */

@@ -116,7 +116,7 @@ function fitVerdict({ impact = "", verdict, nextStep }: Card, limits: MessageLim
 
 function fitSteps(card: Card, { now }: MessageLimits, size: Sized): Fit {
   const items = checklistItems(card);
-  const rest: OverflowText = (left) => `… ${pluralize(left, "line")} more of the checklist`;
+  const rest: OverflowText = (left) => `… ${pluralize(left, "more line")} of the checklist`;
   return (most) => fitLinesWithOverflow(items, (item) => item(now), { most, size }, rest);
 }
 
@@ -132,7 +132,7 @@ function fitText({ text, state }: Card, limits: MessageLimits, size: Sized): Fit
   const whole = (text ?? "").trimEnd();
   const lines = whole === "" ? [] : whole.split(/\r\n?|\n/);
   if (fromEnd) lines.reverse();
-  const rest: OverflowText = (left) => `… ${pluralize(left, "line")} more ${fromEnd ? "above" : "below"}`;
+  const rest: OverflowText = (left) => `… ${pluralize(left, "more line")} ${fromEnd ? "above" : "below"}`;
   return (most) => {
     const shown = fitLinesWithOverflow(lines, plainLine(most, limits.code), { most, size }, rest);
     return fromEnd ? shown.toReversed() : shown;
@@ -226,6 +226,6 @@ function restOf(lines: readonly string[]): OverflowText {
   const deletions = lines.map(isDeletion);
   return (left, shown) => {
     const hidden = deletions.slice(shown).filter(Boolean).length;
-    return `… ${pluralize(left, "line")} more${hidden === 0 ? "" : `, ${hidden} of them deletions`}`;
+    return `… ${pluralize(left, "more line")}${hidden === 0 ? "" : `, ${hidden} of them deletions`}`;
   };
 }

@@ -21,7 +21,7 @@ export function formatText({ text, tone }: TextMessage, most: number, size: Meas
     isFile ? lines.toReversed() : lines,
     (line) => ({ strong: "", plain: sanitizeLine(line, Math.floor(most / 3)) }),
     { most: isFile ? most / 3 : most, size: ({ plain }) => size(plainText(plain)) + 1 },
-    (left) => `… ${pluralize(left, "line")} more ${isFile ? "above" : "below"}`,
+    (left) => `… ${pluralize(left, "more line")} ${isFile ? "above" : "below"}`,
   ).map(({ plain }) => plainText(plain));
   return { lines: isFile ? shown.toReversed() : shown, file: isFile ? textFile(sanitizeText(text)) : null };
 }

@@ -181,7 +181,7 @@ it.each([
   [
     "nobody who reaches SSH",
     "clusters:\n  - name: prod\n    storageMb: 256",
-    "cluster prod, line 2: `operators` is missing: these networks may connect to the nodes by SSH, such as [198.51.100.7/32]",
+    "cluster prod, line 2: `operators` is missing (these networks may connect to the nodes by SSH); write a value, such as [198.51.100.7/32]",
   ],
   [
     "an address for a network",

@@ -65,7 +65,7 @@ test("when replication has stopped and the active database is lost, the card say
       "If it is dead, /node confirm-dead prod db1 lets db2 take over and accepts the loss of any missing writes.",
   });
   expect(new Map(card.facts).get("waiting for")).toBe(
-    "db1 to become active, because only it is sure to have all writes",
+    "db1 to become active, because it is the only node known to have all writes",
   );
   expect(card.next[0]?.command).toBe("/node rejoin prod db1");
 });

@@ -84,7 +84,7 @@ function describeDrift(cluster: Cluster, changes: readonly PlannedChange[]): Ale
     nodes: names,
     title: `${nameSome(names)} ${names.length === 1 ? "differs" : "differ"} from the last build in ${nameDrift(changes)}`,
     ...(names.length === 1 && { headline: `${node} differs from its last build` }),
-    diff: rest > 0 ? [...lines.slice(0, maxDiffLines), `  … ${pluralize(rest, "line")} more`] : lines,
+    diff: rest > 0 ? [...lines.slice(0, maxDiffLines), `  … ${pluralize(rest, "more line")}`] : lines,
     ...findRemedy(cluster, changes),
   });
 }

@@ -98,7 +98,7 @@ export function adviseOnObstacle(
       const isLoss = obstacle.code === "missing writes";
       const effect = compose`${asCommand(wayOutCommand(cluster, "lost", lost.name))} lets ${standby.name} take over${isLoss ? " and accepts the loss of any missing writes" : ""}.`;
       const awaited = isLoss
-        ? `${lost.name} to become active, because only it is sure to have all writes`
+        ? `${lost.name} to become active, because it is the only node known to have all writes`
         : `${lost.name} to be fenced`;
       // Nobody should give up the writes of a machine that may still run.
       if (isLoss && trouble === "silent") return { ...bringBack, awaited };

@@ -83,7 +83,7 @@ export function compareSettings(
       .slice(0, 2)
       .map((node) => findWayOut(trouble, cluster, node));
     const lines = found.flatMap((mismatch) => formatValues(nodes, mismatch));
-    const rest = lines.length > maxDiffLines ? [`  … ${pluralize(lines.length - maxDiffLines, "line")} more`] : [];
+    const rest = lines.length > maxDiffLines ? [`  … ${pluralize(lines.length - maxDiffLines, "more line")}`] : [];
     return createAlert(
       "settings differ",
       { role, detail: group },

@@ -162,7 +162,7 @@ it("shows an attached picture, or its description without one", () => {
 it("says how much is missing from a truncated card and where to find it", () => {
   const diff = Array.from({ length: 400 }, (_, index) => `${index % 2 === 0 ? "+" : "-"} machine number ${index}`);
   const [, , shown = "", small = ""] = texts({ ...cards.asked, diff });
-  expect(shown).toMatch(/^```diff\n- machine number 1\n- machine number 3\n[^+]*\n… \d+ lines more\b/);
+  expect(shown).toMatch(/^```diff\n- machine number 1\n- machine number 3\n[^+]*\n… \d+ more lines\b/);
   expect(small).toContain("✂ Truncated\\. “Show full plan” opens all of it\\.");
   const without = texts({ ...cards.asked, diff, actions: [] }).at(-1);
   expect(without).toContain("npm run nonet \\-\\- '/runs show 1f6f2f0c'");

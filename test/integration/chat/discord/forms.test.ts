@@ -56,6 +56,6 @@ it("mentions the given people, and attaches long output as a file", () => {
   });
   const lines = Array.from({ length: 900 }, (_, index) => `line ${index}`);
   const { body, files } = textMessage({ text: lines.join("\n"), tone: "file", mentions: [] }, []);
-  expect(body["content"]).toMatch(/^```text\n… \d+ lines more above\n[^]*\nline 899\n```$/);
+  expect(body["content"]).toMatch(/^```text\n… \d+ more lines above\n[^]*\nline 899\n```$/);
   expect(files[0]?.data.toString()).toBe(lines.join("\n"));
 });

@@ -198,7 +198,7 @@ it("says how much is missing from a truncated card and where to find it", () => 
   const diff = Array.from({ length: 900 }, (_, index) => `${index % 2 === 0 ? "+" : "-"} machine number ${index}`);
   const shown = blockLines({ ...cards.asked, diff });
   expect(shown.filter((block) => block.startsWith("preformatted")).join("\n")).toMatch(
-    /^preformatted: - machine number 1\n- machine number 3\n[^+]*\n… \d+ lines more, \d+ of them deletions$/,
+    /^preformatted: - machine number 1\n- machine number 3\n[^+]*\n… \d+ more lines, \d+ of them deletions$/,
   );
   expect(shown.at(-1)).toContain("✂ Truncated. “Show full plan” opens all of it.");
 });

@@ -71,7 +71,7 @@ test.each([
   harness.script().skipWaits = true;
   answerWithApache(web, status);
   const { runId } = await harness.type("/site change demo shop server=apache check=/up");
-  expect((await harness.readFailure(runId))?.state).toContain("shop has nginx and its former options again.");
+  expect((await harness.readFailure(runId))?.state).toContain("shop is back on nginx, with its former options.");
   expect(await readServer()).toBeUndefined();
 });
 
