@@ -1,4 +1,4 @@
-import { agency, plans } from "./cluster/agency.ts";
+import { manyTables, plans } from "./cluster/agency.ts";
 import { alerts } from "./cluster/alerts.ts";
 import { availability } from "./cluster/availability.ts";
 import { basics } from "./cluster/basics.ts";
@@ -90,13 +90,13 @@ export const sections: readonly Section[] = [
   drift,
   basics,
   availability,
-  agency,
   booked,
   alerts,
   failovers,
   databases,
   load,
   maintenance,
+  manyTables,
   plans,
   week,
   sites,

@@ -1,24 +1,13 @@
 import { toScenario } from "./agency/case.ts";
 import { cases } from "./agency/cases.ts";
-import { addAgencySites } from "./agency/sites.ts";
 import { addTables } from "./agency/tables.ts";
 import type { Section } from "../scenario.ts";
 import { requireOk } from "./steps/outcome.ts";
 
-export const agency: Section = {
-  title: "An agency's cluster",
+/** The tables come after the faults, whose repairs they would only make slower: each comparison of the databases takes half a minute. */
+export const manyTables: Section = {
+  title: "Many tables",
   scenarios: [
-    {
-      name: "agency-sites",
-      groups: ["agency"],
-      happens: "a WordPress, a Laravel, a site on Apache and a mail relay are added",
-      holds: "each site can store rows and files, sign users in and send mail",
-      minutes: 4,
-      needs: "cluster",
-      run: "release",
-      isSetUp: true,
-      play: requireOk(addAgencySites),
-    },
     {
       name: "agency-tables",
       groups: ["agency"],

@@ -1,3 +1,4 @@
+import { addAgencySites } from "./agency/sites.ts";
 import { interruptUpdate } from "./steps/update.ts";
 import type { Section } from "../scenario.ts";
 import { requireOk } from "./steps/outcome.ts";
@@ -16,6 +17,17 @@ export const setUp: Section = {
       play: requireOk(async ({ type }) => ({ ok: (await type("/cluster status demo")).ok })),
     },
     {
+      name: "agency-sites",
+      groups: ["agency"],
+      happens: "a WordPress, a Laravel, a site on Apache and a mail relay are added",
+      holds: "each site can store rows and files, sign users in and send mail",
+      minutes: 4,
+      needs: "cluster",
+      run: "release",
+      isSetUp: true,
+      play: requireOk(addAgencySites),
+    },
+    {
       name: "first-update",
       groups: ["rollout", "busy-site", "busy-database"],
       happens: "the active database loses power during the first build after an update of the bot",
@@ -24,6 +36,7 @@ export const setUp: Section = {
       needs: "cluster",
       run: "release",
       isSetUp: true,
+      judged: [],
       play: requireOk(interruptUpdate),
     },
   ],
