@@ -89,6 +89,6 @@ export const listBookedReturns = async (stores: Stores, name: string): Promise<B
 export const readBookedEnd = async (stores: Stores, name: string): Promise<number | null> =>
   (await listBookedReturns(stores, name))[0]?.until.at ?? null;
 
-/** `scaling back to 4 web servers on Monday 2027-01-04 08:00 UTC`. */
+/** `the return to 4 web servers on Monday 2027-01-04 08:00 UTC`. */
 export const describeReturn = ({ web, until }: BookedReturn): Text =>
-  compose`scaling back to ${web} web servers on ${asStartTime(until)}`;
+  compose`the return to ${web} web servers on ${asStartTime(until)}`;

@@ -10,6 +10,7 @@ import {
 } from "#core/cluster/backup-access.ts";
 import { siteDatesKind } from "#core/cluster/site-dates.ts";
 import { Secret } from "#core/util/secret.ts";
+import { toPlain } from "#core/util/text.ts";
 import type { BackupNotes } from "#features/backups/ops/facts/backup-notes.ts";
 import { aSite } from "#test/harness/fixtures/cluster.ts";
 import { freshDir } from "#test/harness/engine.ts";
@@ -126,7 +127,7 @@ test("says up to when sites can be restored, and what is wrong once a pair falls
     text: expect.stringContaining("nfs1 reported: The bucket is full."),
     next: [{ command: "/backup enable demo" }, { command: "/backup test demo" }],
   });
-  expect((await shop.api.getLastStatus("demo", carol))?.backups).toMatchObject({
+  expect(toPlain((await shop.api.getLastStatus("demo", carol))?.backups)).toMatchObject({
     ok: false,
     text: expect.stringMatching(
       /^the backup of the databases is late; the backup of the files is late; everything up to/,

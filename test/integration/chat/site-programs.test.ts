@@ -178,7 +178,7 @@ test("a retry has the same words, and a lock holds no read-only command back", a
   expect(await running.type(`/runs retry ${(await findLastRun()).id}`)).toMatchObject({ text: nodes.output });
   expect(nodes.words.slice(-2)).toEqual([0, 1].map(() => ["a.php", "b  c", "again"]));
   await running.type("/unlock demo");
-  await expect(running.type("/site run demo shop at=02:00 php a.php")).rejects.toThrow("only reads");
+  await expect(running.type("/site run demo shop at=02:00 php a.php")).rejects.toThrow("is read-only");
 });
 
 test.each<[Caller, string, string | null]>([

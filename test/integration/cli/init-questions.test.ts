@@ -168,7 +168,7 @@ test("an own bucket needs no scope, and a no does not delete its settings", asyn
   writeFileSync(join(machine.folder, "key.ini"), "aws_access_key_id=a\naws_secret_access_key=b\n", { mode: 0o600 });
   const withoutScope = { ...inFolder(), env: { ...listVariables(), LINODE_TOKEN: tokens.linode } };
   await initialize(required, withoutScope, null);
-  await expect(initialize(["--backups=no"], withoutScope, null)).rejects.toThrow("has “backup” already");
+  await expect(initialize(["--backups=no"], withoutScope, null)).rejects.toThrow("already has the key “backup”");
   expect(readFile().clusters[0].backup).toEqual(ownBucket);
 });
 

@@ -174,7 +174,7 @@ it(
     };
     const end = await harness.type("/node replace demo web1 compromised");
     const plan = JSON.stringify(end.asked[0]);
-    expect(plan).toContain("Its name and addresses stay.");
+    expect(plan).toContain("The node keeps its name and addresses.");
     expect(plan).toContain("The fencing token is only on admin1, and is not rotated.");
     expect(end.result).toMatchObject({ ok: true });
     // Whoever copied the old key cannot pass for the new machine while it gets its secrets.

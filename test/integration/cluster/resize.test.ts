@@ -22,7 +22,7 @@ it("refuses what cannot work before anybody approves it", async () => {
   expect(await harness.refuse("/cluster scale demo db g6-standard-3")).toContain("there is no plan g6-standard-3");
   const full = [{ path: "/", device: "/dev/sda", bytes: { total: 50e9, free: 10e9 }, inodes: null, writable: "yes" }];
   Object.assign(harness.script(), { facts: { "file systems": full } });
-  expect(await refusal("/cluster scale demo db g6-nanode-1")).toContain("Its files take 40.0 GB, too much");
+  expect(await refusal("/cluster scale demo db g6-nanode-1")).toContain("Its files take up 40.0 GB, too much");
   harness.resetScript();
   Object.assign(harness.script(), { factsByNode: { db2: { "drbd state": null, "database state": null } } });
   expect(await refusal("/cluster scale demo db g6-standard-4")).toContain("Nothing was changed.");

@@ -63,7 +63,7 @@ test("settings that differ between the databases are shown as a diff, and status
   expect(card).toMatchObject({ diff, nextStep: expect.stringContaining("/node reboot demo db1") });
   expect(await result("/inspect replication demo")).toMatchObject({ ok: false, diff });
   expect((await result("/cluster status demo"))?.brief?.verdict).toBe(
-    "demo serves and all 9 nodes are up, but an alert is open: a failover would change time_zone.",
+    "demo is serving visitors and all 9 nodes are up, but an alert is open: a failover would change time_zone.",
   );
 });
 

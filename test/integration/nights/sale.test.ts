@@ -45,7 +45,7 @@ test("status and a freeze name a booked run until it is cancelled", async () => 
 
   const frozen = await stage.type("/freeze until monday");
   expect(frozen).toMatchObject({ text, data: { stops: [run] } });
-  expect(frozen.verdict).toMatch(/no end.*\/unfreeze/);
+  expect(frozen.verdict).toMatch(/does not expire.*\/unfreeze/);
 
   await order(stage, `/runs cancel ${runId.slice(0, 8)}`);
   await stage.bot.engine.finished(runId, never);
@@ -95,7 +95,7 @@ test("in a rush during a sale, alert and capacity card offer more servers until 
   expect(await readBooked(stage)).toMatchObject({ returns: [{ nodes: ["web3", "web4", "web5"], web: 2, at }] });
 
   const { question } = await book(stage, "/cluster scale demo web 4 in 2 hours");
-  expect(question?.fields[0]).toEqual(["Careful", expect.stringContaining("cancels scaling back to 2 web servers")]);
+  expect(question?.fields[0]).toEqual(["Careful", expect.stringContaining("cancels the return to 2 web servers")]);
 });
 
 test("monitoring goes by the servers that were built, whatever number nonet.yaml gets", async () => {

@@ -133,7 +133,7 @@ test("plan and card name mail, proxies, zones elsewhere and zones that are not a
     `cdn.example.com: stop the proxy from forwarding to ${address}.`,
     `example.net A ${address}: delete it yourself, because “zones”`,
     "example.org MX mail.example.org: change it",
-    `example.org TXT v=spf1 ip4:${ofNode} -all: take`,
+    `example.org TXT v=spf1 ip4:${ofNode} -all: remove`,
   ];
   const planned = await account.plan(release);
   const { lines, needsAction } = await account.run(release, planned);

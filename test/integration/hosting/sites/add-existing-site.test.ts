@@ -64,7 +64,9 @@ test("what a former site has left is served again, but not replaced", async () =
   const { result, runId } = await add("former");
   expect(await harness.readPlan(runId)).toMatchObject({
     summary: expect.not.stringContaining("files that you upload"),
-    warnings: [expect.stringContaining("A former site former has left files and tables, which former.example.org")],
+    warnings: [
+      expect.stringContaining("A former site named former left behind files and tables, which former.example.org"),
+    ],
   });
   expect(result).toMatchObject({ ok: true, verdict: "demo serves former.example.org with the files that former has" });
   expect((await harness.type("/site remove demo former")).result.ok).toBe(true);
@@ -76,7 +78,7 @@ test("an approval of an empty site does not hold for what turns up under its nam
   expect((await harness.readPlan(runId))?.warnings).toBeUndefined();
   harness.script().facts = uploaded;
   const { asked } = await harness.finishRun(runId);
-  expect(asked.map((card) => JSON.stringify(card).includes("A former site heir"))).toEqual([false, true]);
+  expect(asked.map((card) => JSON.stringify(card).includes("A former site named heir"))).toEqual([false, true]);
 });
 
 test("an empty site from chat gets the repository that the plan names", async () => {

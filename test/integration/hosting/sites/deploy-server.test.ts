@@ -78,7 +78,7 @@ test("without a yes, nothing is deployed and no node is set up", async () => {
 test.each(["broken", "broken-outside"])("a deploy of %s returns the site to nginx", async (ref) => {
   Object.assign(harness.script(), { facts: rules, skipWaits: true });
   const done = await harness.type(`/site deploy demo shop ${ref}`);
-  expect(done.result).toMatchObject({ ok: false, text: expect.stringContaining("shop has nginx") });
+  expect(done.result).toMatchObject({ ok: false, text: expect.stringContaining("shop is back on nginx") });
   expect(titles(done)).toEqual(
     expect.arrayContaining(["Test shop with Apache on web2", "Delete the release that failed"]),
   );

@@ -158,6 +158,6 @@ test("the status names the end of a key, and a redirect loop", async () => {
   await harness.type(`/site change demo blog files="${key} until 2036-01-17 18:00" mainDomain=blog.example.org`);
   harness.script().facts = { "site answer": toWww };
   const shown = JSON.stringify((await harness.type("/site status demo blog")).result);
-  expect(shown).toContain("The SFTP key of alice for blog ends at 2036-01-17 18:00 UTC.");
+  expect(shown).toContain("The SFTP key of alice for blog expires at 2036-01-17 18:00 UTC.");
   expect(shown).toContain("blog.example.org is in a redirect loop");
 });

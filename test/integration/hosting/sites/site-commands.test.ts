@@ -292,8 +292,8 @@ test("a site is removed with a copy that brings it back, and the next one of its
   expect(new Set([...before, ...after]).size).toBe(8);
 });
 
-test("a site from chat that the configuration describes, too, exists once and belongs to the configuration", async () => {
-  const blog = { name: "blog", domains: ["journal.example.org"] };
+test("a site from chat that the configuration describes, too, exists once, and the configuration can protect it", async () => {
+  const blog = { name: "blog", domains: ["journal.example.org"], editable: false };
   await harness.close();
   await harness.reopen((blueprint) => Blueprint.parse({ ...blueprint, sites: [shop, blog] }));
   expect(await listSites()).toEqual(["shop", "blog"]);

@@ -115,7 +115,10 @@ test("an import that fails returns to nginx", async () => {
     },
   };
   const { result } = await harness.type("/site import demo shop htaccess.zip");
-  expect(result).toMatchObject({ ok: false, text: expect.stringContaining("shop has nginx and its former options") });
+  expect(result).toMatchObject({
+    ok: false,
+    text: expect.stringContaining("shop is back on nginx, with its former options"),
+  });
   expect(await readServer()).toBeUndefined();
 });
 

@@ -86,7 +86,7 @@ describe("a push", () => {
     const form = new URLSearchParams({ payload: JSON.stringify(other) }).toString();
     const changesNothing = {
       status: 200,
-      text: "shop comes from main, so a push to refs/heads/dev changes nothing.\n",
+      text: "shop is deployed from main, so a push to refs/heads/dev changes nothing.\n",
     };
     expect(await push(form, { headers: { "content-type": "application/x-www-form-urlencoded" } })).toEqual(
       changesNothing,

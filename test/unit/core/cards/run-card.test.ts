@@ -149,7 +149,7 @@ it.each([
       } as const,
     ],
     expect.stringContaining("demo is locked by bob"),
-    "It starts after /unlock demo.",
+    "It starts after somebody runs /unlock demo.",
   ],
 ])("%s says its result, and what is needed from whom", (_, events, verdict, nextStep) => {
   expect(plainCard(after(queued, started, ...events))).toMatchObject({
