@@ -6,7 +6,7 @@ import { Address } from "./steps/rule-options.ts";
 
 export const firewallUnblock = ruleRemoval({
   name: "firewall unblock",
-  summary: "Unblock an address before its block expires",
+  summary: "Unblock an address, to let it back in before its block expires",
   input: clusterInput.extend({ address: Address }),
   find({ address }) {
     const { text } = parseCidr(address);

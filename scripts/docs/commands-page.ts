@@ -83,11 +83,11 @@ another user of this machine, and \`--help\` explains the command. \`--json\` pr
 \`ok\`, \`verdict\`, \`table\`, \`text\`, \`diff\` and the command's own data. After an error, the line has \`failure\` with its \`code\`.
 [Scripts](scripting.md) describes which output a script can rely on.
 
-| exit code | meaning                                                      |
-| --------- | ------------------------------------------------------------ |
-| 0         | the command finished, and the result is ok                   |
-| 1         | the command failed or was refused, or the result is not ok   |
-| 2         | usage error: an unknown program, option or word              |
+| exit code | meaning                                                    |
+| --------- | ---------------------------------------------------------- |
+| 0         | the command finished, and the result is ok                 |
+| 1         | the command failed or was refused, or the result is not ok |
+| 2         | usage error: an unknown program, option or word            |
 
 The risk of a plan decides [who approves it](../bot/access.md#approvals). A plan without changes needs no approval.
 

@@ -70,7 +70,10 @@ test("sites whose live data do not come back are paused and named, and the other
   ]);
 
   harness.resetScript();
-  harness.script().facts = { "failure holds": [{ site: "wiki", reason: "failure", events: events.slice(0, 1) }] };
+  harness.script().facts = {
+    "failure holds": [{ site: "wiki", reason: "failure", events: events.slice(0, 1) }],
+    "waiting events": events.slice(0, 1),
+  };
   expect((await harness.type("/site resume demo wiki")).result.text).toContain("events run again");
   const resumed = harness.script().changes.filter((change) => order.test(change));
   expect(resumed.map((change) => change.replace(/^\w+ /, ""))).toEqual([

@@ -40,7 +40,7 @@ it("the first build, the status and the doctor agree on what is missing", { time
     ok: true,
     verdict: "consistent",
     data: { missing: ["service", "mail"] },
-    text: expect.stringMatching(/^Missing before production: service, mail\. nonet doctor/m),
+    text: expect.stringMatching(/^Missing before production: service, mail\. Run nonet doctor/m),
   });
 });
 

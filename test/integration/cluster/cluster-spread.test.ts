@@ -46,7 +46,7 @@ it("a build only tells of a web server without a group, which then joins where i
   const before = await readPlace("web2");
   await unassign("web2");
   expect((await succeed("/cluster plan demo")).result.verdict).toContain(
-    "could take web2 together with a storage node",
+    "could take down web2 together with a storage node",
   );
   await succeed("/cluster build demo");
   expect((await readPlace("web2")).group).toBeNull();
@@ -94,7 +94,7 @@ it(
   { ...options, tags: "full" },
   async () => {
     const { asked } = await succeed("/cluster scale demo web 4");
-    expect(JSON.stringify(asked)).toContain("demo-nfs does not take web4");
+    expect(JSON.stringify(asked)).toContain("demo-nfs cannot hold web4");
     expect((await readPlace("web3")).group?.label).toBe("demo-nfs");
     expect((await readPlace("web4")).group?.label).toBe("demo-web");
     await succeed("/cluster scale demo web 2");

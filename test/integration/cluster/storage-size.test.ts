@@ -56,7 +56,7 @@ it("names price, outage and new size before the approval", { timeout: timeoutMs 
   const asked = JSON.stringify(end.asked[0]);
   for (const part of [
     "Enlarges the storage disk of nfs1 and nfs2 to 15 GB.",
-    "One after the other, each is off for some minutes",
+    "One at a time, each node is off for several minutes",
     "Visitors get slow pages",
     "The new space is synchronized at the end, which takes at least 2 minutes; until then, no node can take over the storage.",
     "Cost: no change",

@@ -20,7 +20,7 @@ test("a failover refuses a standby that had a replication filter, and a rejoin a
   await tell("db2", databaseState, { wasFiltered: true });
   const refused = await harness.type("/failover db demo");
   expect(refused.result.verdict).toContain(
-    "db2 cannot take over, because it may lack rows: a replication filter or an unfinished repair has skipped some.",
+    "db2 cannot take over, because it may lack rows: a replication filter or an unfinished repair has skipped some rows.",
   );
   const declined = await harness.type("/node rejoin demo db2", ["yes", "no"]);
   expect(JSON.stringify(declined.asked[1])).toContain("a replication filter on db2 may have skipped rows");

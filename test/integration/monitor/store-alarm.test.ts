@@ -105,7 +105,9 @@ onPostgres((kind) => {
       .poll(() => checkBoth().then(() => notifier.keys.filter((key) => key.startsWith("card"))))
       .toHaveLength(2);
     expect(notifier.messages).toHaveLength(1);
-    expect(notifier.messages[0]?.cards[0]?.verdict).toMatch(/is read-only\. .*Check that the PostgreSQL server runs/);
+    expect(notifier.messages[0]?.cards[0]?.verdict).toMatch(
+      /is read-only\. .*Check that the PostgreSQL server is running/,
+    );
 
     await setReadOnly("off");
     for (const instance of [first, second])

@@ -5,7 +5,7 @@ const stage = await builtStage();
 
 test("a service restarts on the named node only, which is drained meanwhile", async () => {
   const { result, card } = await stage.type("/service restart nginx web1");
-  expect(result.verdict).toContain("nginx was restarted on web1, and runs.");
+  expect(result.verdict).toContain("nginx was restarted on web1, and is running.");
   expect(
     stage.script().changes.filter((change) => change.endsWith("nginx.service") && change.startsWith("web")),
   ).toEqual(["web1 nginx.service"]);
@@ -24,7 +24,7 @@ test("MariaDB restarts on the standby first, and needs a second person", async (
 
 test.each([
   ["/service restart demo ngnix", "nginx"],
-  ["/service restart demo mariadb web1", "no service mariadb on web1"],
+  ["/service restart demo mariadb web1", "cannot restart a service named mariadb on web1"],
   ["/service restart demo nfs-server", "/failover nfs demo"],
   ["/service restart demo nginx;reboot", "a service has a name like nginx"],
 ])("%s is answered privately", async (line, cause) => {

@@ -54,8 +54,8 @@ test("the button for a mistyped site keeps the words, the secret and the start t
 });
 
 test.each([
-  ["prod shop bash -c hunter2", "or sql and arguments"],
-  ["prod shop clear-cache hunter2", "or sql and arguments"],
+  ["prod shop bash -c hunter2", "or sql and its arguments"],
+  ["prod shop clear-cache hunter2", "or sql and its arguments"],
   ['prod shop wp "hunter2', "opens a quote"],
   ["prod shop wp a\u202eb", "text direction mark"],
   ["prod shop wp --pass={secret}", "no secret was given"],

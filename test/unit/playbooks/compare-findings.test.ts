@@ -10,7 +10,7 @@ test.each([
   [[off, open], [], ["The firewall now has the declared rules. Before this run: db1: MariaDB is open."]],
   [[], [off], ["The firewall could not be checked completely: db2: unreachable."]],
   [[off], [open], ["The firewall has a problem: db1: MariaDB is open."]],
-  [[], [open], ["The firewall has a problem: db1: MariaDB is open. It was in order before this run."]],
+  [[], [open], ["The firewall has a problem: db1: MariaDB is open. It was healthy before this run."]],
   [[open], [open], ["The firewall has the same problem as before: db1: MariaDB is open."]],
 ])("a firewall that could not be read is neither broken nor repaired: %j, then %j", (before, after, lines) => {
   expect(compareFindings("Firewall", before, after)).toEqual(lines);

@@ -41,7 +41,7 @@ test("a deploy names its commit and the new subjects, and a later push does not 
   expect(question?.effect).toContain(`main of ${shop.source.git} (commit aaaaaaa)`);
   expect(question?.notes).toContain("“Fix the cart”, “Add a page”, “Three”, and 27 more.");
   expect(question?.explanation?.join(" ")).toContain("ddddddd “Four”, and 26 more.");
-  expect(question?.text).toContain("It lacks 2 commits of the live code");
+  expect(question?.text).toContain("The code to be deployed lacks 2 commits of the live code");
   expect(await readRelease("shop")).toBe("aaaaaaa main");
 });
 

@@ -44,7 +44,7 @@ test("a new site had nothing before, and is empty where WordPress cannot be fetc
     ok: true,
     verdict: "trial is empty: demo serves trial.example.org as soon as it has files",
     text: expect.stringMatching(
-      /^trial is closed.*\nImport them with \/site import demo trial ADDRESS\..*\n.*wordpress\.org\./,
+      /^trial is closed.*\nImport the files with \/site import demo trial ADDRESS\..*\n.*wordpress\.org\./,
     ),
     next: [{ label: "Retry installing WordPress" }, { label: "Open trial to everybody" }],
   });

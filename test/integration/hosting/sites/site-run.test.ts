@@ -50,7 +50,7 @@ test("a refused write is a failure although the program succeeds, and its button
 
 test.each([
   [{ status: 2 }, "The command “php x.php” failed with exit status 2 in shop; it ran read-only", ""],
-  [{ status: null }, "The command “php x.php” did not finish in shop", "may take 5 minutes"],
+  [{ status: null }, "The command “php x.php” did not finish in shop", "may run for at most 5 minutes"],
   [{ discardedFiles: { count: 3, first: ["/a"] } }, "Nothing was changed:", "3 files were discarded: /a and 2 more."],
 ])("a read-only command that ends with %j says so first", async (end, verdict, text) => {
   harness.script().facts = { "read-only program": ProgramEnd.parse({ status: 0, output: "Success", ...end }) };

@@ -52,7 +52,7 @@ test.each(["documentRoot=web", "server=apache"])(
       },
     };
     const { runId } = await harness.type(`/site change demo wiki ${addBob} uploadMb=200 ${more}`);
-    expect((await harness.readFailure(runId))?.state).toContain("former options again");
+    expect((await harness.readFailure(runId))?.state).toContain("its former options");
     await expectEditsWaiting("wiki");
   },
 );
