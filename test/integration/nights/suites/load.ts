@@ -7,7 +7,7 @@ import type { Stage } from "../stage.ts";
 import type { World } from "../world.ts";
 
 const withMax = (max: number) => ({ nodes: { web: { count: 2, max } } });
-const [slowPages, server] = ["What is slow?", "1 temporary server: +$5 a month"];
+const [slowPages, server, cache] = ["What is slow?", "1 temporary server: +$5 a month", "Cache its pages"];
 
 /** Fills the cluster, and expects one notice after 8 to 12 minutes. */
 async function fill(stage: Stage, load: Partial<World["load"]>): Promise<Notice | undefined> {
@@ -24,9 +24,9 @@ const listOffers = (notice?: Notice) => notice?.next.map(({ label }) => label).f
 
 describe("a full site", () => {
   test.each([
-    [{ pressure: 140 }, "the web servers are overloaded", [server, slowPages]],
-    [{ busy: 18 }, "the workers of shop are busy", ["18 workers: free", slowPages]],
-    [{ slowQueriesPerMinute: 60 }, "the database is busy", ["Show the slow queries"]],
+    [{ pressure: 140 }, "the web servers are overloaded", [server, slowPages, cache]],
+    [{ busy: 18 }, "the workers of shop are busy", ["18 workers: free", slowPages, cache]],
+    [{ slowQueriesPerMinute: 60 }, "the database is busy", ["Show the slow queries", cache]],
   ])("with %o is told once, with what helps most first", async (load, title, offers) => {
     const stage = await openStage(withMax(3), "12:00");
     const notice = await fill(stage, load);
@@ -50,9 +50,9 @@ describe("a full site", () => {
       notices.push(...(await stage.bot.engine.notices.open()).filter(({ key }) => key === "watch:demo load"));
     }
     expect(notices.map(listOffers)).toEqual([
-      [server, slowPages],
+      [server, slowPages, cache],
       ["Slow it down", slowPages],
-      [server, slowPages],
+      [server, slowPages, cache],
     ]);
     expect(new Set(notices.map(({ id }) => id)).size).toBe(1);
   });
@@ -64,7 +64,10 @@ describe("a full site", () => {
     await stage.jumpTo("23:00");
     await stage.pass(2, 10);
     const notice = await fill(stage, { busy: 30, freeMb: 110 });
-    expect([notice?.text, listOffers(notice)]).toEqual([expect.stringContaining("“nodes.web.max”"), [slowPages]]);
+    expect([notice?.text, listOffers(notice)]).toEqual([
+      expect.stringContaining("“nodes.web.max”"),
+      [slowPages, cache],
+    ]);
     expect([stage.list("nights announced"), stage.world.orders]).toEqual([[], ["create demo-web3"]]);
   });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { consoleCaller } from "#core/command/caller.ts";
+import { plainText } from "#core/util/text.ts";
 import { dayMs, hourMs, minuteMs } from "#core/util/time-units.ts";
 import { isFull } from "../clock.ts";
 import { awaitOwnRun, openStage, order, withNights } from "../harness.ts";
@@ -70,7 +71,7 @@ describe("the permit", () => {
     expect(records.filter(({ kind }) => kind === "nights.started")).toMatchObject([
       { actor: "nonet", cluster: "demo", data: { task: "rejoin", node: "lb2", allowed, runsLeft: 1 } },
     ]);
-    expect(steps[0]?.sentence).toMatch(
+    expect(plainText(steps[0]?.sentence ?? "")).toMatch(
       /^Allowed by alice on .*, and approved by bob\. Linode says that lb2 is offline/,
     );
     await order(stage, "/audit verify", carol);
