@@ -13,7 +13,7 @@ export default command({
   async run({ reviews, runs }, { id }) {
     const acknowledge = async (review: { readonly id: string }) => {
       const { actor: by, reason } = await reviews.acknowledge(review.id);
-      return `the break-glass approval by ${by} (${reason})`;
+      return `the break-glass approval by ${by}, whose reason was “${reason}”`;
     };
     const clusterOf = async (runId: string) => (await runs.find(runId, "see").catch(() => null))?.cluster ?? null;
     const open = (await reviews.open()).map(async (review) => ({ ...review, cluster: await clusterOf(review.runId) }));

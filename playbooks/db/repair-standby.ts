@@ -101,7 +101,7 @@ async function planReclone(
 /** The reason for a re-clone that people give. @throws OpsError `no_such_table` */
 async function nameKnownTable(context: PlanContext, cluster: Cluster, table: string): Promise<string> {
   if ((await listTables(context, cluster)).tables.map(formatName).includes(table))
-    return `you reported that ${table} differs`;
+    return `you reported that the table ${table} differs between the databases`;
   const hint = `To find the tables that differ, run /repair standby ${cluster.blueprint.name} without a table name.`;
   throw new OpsError({ code: "no_such_table", message: `Neither database has a table ${table}.`, hint });
 }

@@ -57,7 +57,7 @@ export const nightsAllow = playbook({
     return {
       summary:
         `Allows unattended recovery of ${name} at night. ` +
-        `Standby nodes still take over automatically. Nonet itself never ${cluster.blueprint.nights?.may.includes("updates") ? "" : "fails over, "}cuts power, deletes or approves anything. ` +
+        `Standby nodes still take over automatically, without the bot. While unattended, the bot never ${cluster.blueprint.nights?.may.includes("updates") ? "" : "fails over, "}cuts power, deletes or approves anything. ` +
         "If an action fails, Nonet stops unattended recovery on all clusters and pages the on-call person.",
       impact:
         "None now. At night, Nonet acts without asking, within the limits below. A fault that visitors do not notice may wait until morning.",

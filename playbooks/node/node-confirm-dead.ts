@@ -214,7 +214,7 @@ async function checkSilence(context: PlanContext, cluster: Cluster, node: Node):
     code: "not_dead",
     node: node.name,
     message: `Cannot confirm that it is off: ${found.why}.`,
-    state: "Nothing was changed; Pacemaker is still waiting.",
+    state: "Nothing was changed. Pacemaker is still waiting for proof that the node is off.",
     hint: `If it hangs, power-cycle it: /node reboot ${cluster.blueprint.name} ${node.name}. If that fails at Linode, power it off in Cloud Manager, then run this command again.`,
   });
 }

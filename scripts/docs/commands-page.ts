@@ -74,8 +74,8 @@ If you mistype a command, name or value, nothing runs, and only you see the repl
 offers the corrected command as a button. For any other text, it searches the help and lists up to three commands that you may
 run. A question such as \`/backup check\` is never answered with a button that changes something, and no suggested button deletes data.
 
-To grant a command in a role, use the name in the command's heading on this page, whichever alias people type. Grant a variant by
-its own name.
+To allow a role to run a command, list the name in the command's heading on this page. That name also covers the command's aliases,
+but a variant must be listed by its own name.
 
 In a shell, \`nonet cluster status prod\` runs one command (in a clone of the repository, use \`bin/nonet\`). If the bot is running,
 the command runs in the bot; otherwise it runs on its own. \`--yes\` also approves the plan, \`--as USER\` tests the permissions of

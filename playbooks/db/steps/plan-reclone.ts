@@ -44,7 +44,7 @@ export async function describeReclone(context: PlanContext, { cluster, node, fro
   ];
   return {
     summary: `Gives ${node.name} a new copy of ${from.name}, because ${reason}. Data that exists only on ${node.name} is saved first, in ${replacedRowsFolder} on that node.`,
-    impact: `No outage expected. For about ${duration}, ${from.name} has the only copy and no takeover is possible (${formatSize(copied)} at ${formatSize(bytesPerSecond)} a second).`,
+    impact: `No outage expected. For about ${duration}, ${from.name} has the only copy and no takeover is possible. This estimate includes copying ${formatSize(copied)} at ${formatSize(bytesPerSecond)} a second.`,
     losses: declareEmptiedTables(inMemory),
     warnings: warnings.filter((warning) => warning !== false),
   };

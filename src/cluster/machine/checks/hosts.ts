@@ -79,7 +79,7 @@ function checkEndedSession(name: string, { endedSession }: HostState): Alert | n
     "query",
     { node: name },
     {
-      title: `${name} terminated a query of ${endedSession.user} that was about to use up the node's ${endedSession.resource}`,
+      title: `${name} terminated a query of the user ${endedSession.user}, which was about to use up the node's ${endedSession.resource}`,
     },
   );
 }
