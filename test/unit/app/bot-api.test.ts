@@ -163,7 +163,9 @@ it("allows a break-glass approval if configured, and its review by another perso
   expect(review).toContain("just now");
   const id = review.at(-1) ?? "";
   await expect(typed(`/reviews ack ${id}`, console("al"))).rejects.toMatchObject({ code: "own_review" });
-  expect((await typed(`/reviews ack ${id}`, slack("U2")))?.verdict).toContain("by alice (the site is down)");
+  expect((await typed(`/reviews ack ${id}`, slack("U2")))?.verdict).toContain(
+    "by alice, whose reason was “the site is down”",
+  );
   expect((await typed("/reviews list", slack("U1")))?.verdict).toBe("No open reviews.");
 });
 
