@@ -25,7 +25,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/chat/mcp/every-command.test.ts without a person's click, no command of an agent with all rights changes anything or shows a secret",
     "integration/chat/mcp/access.test.ts the rate counts each message of a batch, and each agent apart",
   ],
-  "An AI agent is misled, or its token is stolen: the store holds only a hash": [
+  "An AI agent is misled, or its token is stolen: the bot's database holds only a hash": [
     "integration/chat/mcp/access.test.ts the token is shown at the console only, the store has its hash, and a new one replaces it",
   ],
   "A sign-in link is stolen or guessed: The link's 256 random bits": [
@@ -38,7 +38,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "A sign-in link is stolen or guessed: attempts with wrong links": [
     "integration/chat/web/access.test.ts limits wrong links, and lets a good one in from the same address",
   ],
-  "A web session is stolen: The store holds only a hash": [
+  "A web session is stolen: The bot's database holds only a hash": [
     "integration/chat/web/access.test.ts writes no tokens to its files, log and audit",
   ],
   "A web session is stolen: the cookie is only half": [
@@ -99,7 +99,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/chat/slack/access.test.ts rejects requests from other workspaces and apps",
     "integration/chat/discord/dispatcher.test.ts accepts requests only from members of its own server",
   ],
-  "People from another Slack workspace or Discord server use the bot: a channel that is shared with them": [
+  "People from another Slack workspace or Discord server use the bot: a channel that is shared with these people": [
     "integration/chat/slack/access.test.ts shows nothing of a run in a channel that was shared with another organisation",
     "integration/chat/slack/access.test.ts allows no changes from channels shared with other organisations",
   ],
@@ -227,7 +227,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/failover/database/dropped.test.ts is one of several, one for each version: its account makes no others, and leaves room for those of others",
     "unit/features/hosting/sites/desired/hosted-sites.test.ts what runs for a site has limits, and the site's own rights",
   ],
-  "A site's builds, jobs and commands run in the same sandbox": [
+  "A site's code builds, jobs and commands run in the site's sandbox": [
     "unit/features/hosting/sites/desired/hosted-sites.test.ts what runs for a site has limits, and the site's own rights",
   ],
   "A build has access to neither the deploy key": [
@@ -242,7 +242,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/hosting/sites/programs/sftp.test.ts people bring files of their site, and get nothing else; the log says which",
     "integration/hosting/sites/programs/sftp.test.ts a client reads through a balancer what a web server says, and is logged",
   ],
-  "A person whom you remove from `files`": [
+  "A person whom you remove from the `files` list": [
     "unit/config/reload-config.test.ts says who still gets in by SFTP, and the command that ends it",
     "integration/hosting/sites/programs/sftp.test.ts the sessions of a key that %s end, and those of other keys go on",
   ],
