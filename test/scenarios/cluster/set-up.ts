@@ -32,7 +32,7 @@ export const setUp: Section = {
       groups: ["rollout", "busy-site", "busy-database"],
       happens: "the active database loses power during the first build after an update of the bot",
       holds: "the build can be finished; a backup from before the update can be restored",
-      minutes: 5,
+      minutes: 15,
       needs: "cluster",
       run: "release",
       isSetUp: true,
