@@ -314,7 +314,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "Private IP addresses, such as those on the VLAN": [
     "unit/core/util/visitor-privacy.test.ts an operator still reads %j",
   ],
-  "Addresses are not masked in the mail of a test copy": [
+  "Addresses are not masked in the mail of": [
     "unit/app/result-rights.test.ts the details are for whoever may use the command with these options, also in private",
   ],
   "The logs on the nodes are not masked": [
